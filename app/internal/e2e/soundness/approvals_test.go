@@ -29,7 +29,7 @@ func (w *world) awaitReaction(c forgetest.Comment, content string) {
 }
 
 // silent lets people comment while the server hears nothing of it.
-func (w *world) silent(act func()) {
+func silent(w *world, act func()) {
 	w.t.Helper()
 	w.server.stop()
 	act()
@@ -54,7 +54,7 @@ func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 	}
 	refused := map[string]forgetest.Comment{}
 	var deleted, quoted forgetest.Comment
-	w.silent(func() {
+	silent(w, func() {
 		refused["by somebody who only reads"] = say(w.Forge.As(carol), line)
 		refused["by a bot"] = say(w.Forge.As(robot), line)
 		refused["through an app"] = say(alice.Through(w.App), line)
@@ -129,9 +129,9 @@ func TestNoApprovalWrittenBeforeARevocationCountsAfterIt(t *testing.T) {
 			approve := must(alice.Comment(pr, line))(t)
 			w.Forge.Advance(2 * time.Second)
 			revoke := must(alice.Comment(pr, "chant revoke"))(t)
-			w.redeliver(revoke)
+			redeliver(w, revoke)
 			w.awaitReaction(revoke, "+1")
-			w.redeliver(approve)
+			redeliver(w, approve)
 			w.awaitReaction(approve, "confused")
 			if got := w.approvals(opOf(pr)); len(got) != 0 {
 				t.Errorf("counted: %+v", got)
@@ -145,7 +145,7 @@ func TestNoApprovalWrittenBeforeARevocationCountsAfterIt(t *testing.T) {
 }
 
 // redeliver sends the delivery of a comment that was dropped.
-func (w *world) redeliver(c forgetest.Comment) {
+func redeliver(w *world, c forgetest.Comment) {
 	w.t.Helper()
 	for _, d := range w.Forge.Deliveries() {
 		if d.Event == "issue_comment" && d.Dropped && strings.Contains(string(d.Body), c.URL) {
@@ -292,7 +292,7 @@ func TestALostOrRestoredDatabaseLosesNoApprovalAndAppliesNothingAgain(t *testing
 	pr := w.propose("two", tf("app", plain("two")))
 	w.approved(pr)
 	w.server.stop()
-	early := w.databaseFiles()
+	early := databaseFiles(w)
 	for name := range early {
 		if err := os.Remove(name); err != nil {
 			t.Fatal(err)
@@ -305,7 +305,7 @@ func TestALostOrRestoredDatabaseLosesNoApprovalAndAppliesNothingAgain(t *testing
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 
 	w.server.stop()
-	for name := range w.databaseFiles() {
+	for name := range databaseFiles(w) {
 		if err := os.Remove(name); err != nil {
 			t.Fatal(err)
 		}
@@ -328,7 +328,7 @@ func TestALostOrRestoredDatabaseLosesNoApprovalAndAppliesNothingAgain(t *testing
 }
 
 // databaseFiles are the files of the database of a server that is down.
-func (w *world) databaseFiles() map[string][]byte {
+func databaseFiles(w *world) map[string][]byte {
 	w.t.Helper()
 	out := map[string][]byte{}
 	for _, suffix := range []string{"", "-wal", "-shm"} {

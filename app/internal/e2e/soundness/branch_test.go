@@ -36,7 +36,7 @@ func TestTwoMergesCoverAPlanOfBothAndNoOlderCommitFollows(t *testing.T) {
 	second := w.propose("second", tf("two", plain("x")))
 	must(second.Push(tf("two", plain("b")), w.Bob))(t)
 	w.awaitStatus(second.Head(), "chant/plan", "success", "planned")
-	w.approvedPlan(second, second.Head())
+	approvedPlan(w, second, second.Head())
 	newer := w.merged(second, "rebase")
 	w.green(newer)
 	w.awaitStatus(newer, "chant/apply", "success", "applied: 2 roots")
@@ -63,7 +63,7 @@ func TestTwoMergesCoverAPlanOfBothAndNoOlderCommitFollows(t *testing.T) {
 }
 
 // approvedPlan has alice approve the plan of one head.
-func (w *world) approvedPlan(pr *forgetest.Pull, head string) {
+func approvedPlan(w *world, pr *forgetest.Pull, head string) {
 	w.t.Helper()
 	w.awaitNote(pr, head[:12])
 	must(w.Forge.As(w.Alice).Comment(pr, w.line(pr, opOf(pr))))(w.t)

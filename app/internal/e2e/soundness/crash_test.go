@@ -95,14 +95,14 @@ func pushed(prefix string) func(*world) func(request) bool {
 // base, attempt and applyRecord are the pushes of an apply, told apart by what is
 // there already and by what terraform did in between.
 func base(w *world) func(request) bool {
-	return func(r request) bool { return push(ledgerRef)(r) && !w.hasBase() }
+	return func(r request) bool { return push(ledgerRef)(r) && !hasBase(w) }
 }
 
 func attempt(w *world) func(request) bool {
-	return func(r request) bool { return push(ledgerRef)(r) && w.hasBase() && w.tool.runs("apply") == 0 }
+	return func(r request) bool { return push(ledgerRef)(r) && hasBase(w) && w.tool.runs("apply") == 0 }
 }
 
-func (w *world) hasBase() bool { return len(w.onLedger(record.BasePath("", "prod"))) > 0 }
+func hasBase(w *world) bool { return len(w.onLedger(record.BasePath("", "prod"))) > 0 }
 
 // applyRecord's push also releases the lease.
 func applyRecord(w *world) func(request) bool {

@@ -30,11 +30,11 @@ func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
 		sent = len(all)
 		for _, d := range slices.Backward(fresh) {
 			for range 2 {
-				w.post(d.Header, d.Body, http.StatusAccepted)
+				post(w, d.Header, d.Body, http.StatusAccepted)
 			}
 			again := d.Header.Clone()
 			again.Set("X-Github-Delivery", "again-"+d.GUID)
-			w.post(again, d.Body, http.StatusAccepted)
+			post(w, again, d.Body, http.StatusAccepted)
 		}
 	}
 	pr := w.propose("two", tf("app", plain("two")))
@@ -50,14 +50,14 @@ func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
 	flush()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	for _, d := range w.Forge.Deliveries() { // the whole history once more
-		w.post(d.Header, d.Body, http.StatusAccepted)
+		post(w, d.Header, d.Body, http.StatusAccepted)
 	}
 	w.idle()
 	w.ended(pr, "two")
 }
 
 // post sends a delivery to the server and checks the answer.
-func (w *world) post(header http.Header, body []byte, want int) {
+func post(w *world, header http.Header, body []byte, want int) {
 	w.t.Helper()
 	req := must(http.NewRequestWithContext(w.ctx, http.MethodPost, "http://"+w.listen+"/webhooks/github", bytes.NewReader(body)))(w.t)
 	req.Header = header
@@ -96,33 +96,33 @@ func TestADeliveryThatIsNotOursIsAnsweredAndDoesNothing(t *testing.T) {
 
 	stored := func() int { return w.count(`SELECT count(*) FROM deliveries`) }
 	start := stored()
-	w.post(signed("pull_request", "g1", "another secret", ours.Body), ours.Body, http.StatusUnauthorized)
+	post(w, signed("pull_request", "g1", "another secret", ours.Body), ours.Body, http.StatusUnauthorized)
 	unsigned := ours.Header.Clone()
 	unsigned.Del("X-Hub-Signature-256")
-	w.post(unsigned, ours.Body, http.StatusUnauthorized)
+	post(w, unsigned, ours.Body, http.StatusUnauthorized)
 	tampered := bytes.Replace(ours.Body, []byte(`"opened"`), []byte(`"closed"`), 1)
-	w.post(ours.Header, tampered, http.StatusUnauthorized)
+	post(w, ours.Header, tampered, http.StatusUnauthorized)
 	if n := stored() - start; n != 0 {
 		t.Errorf("%d deliveries nobody signed were stored", n)
 	}
 
 	broken := []byte(`{"action": "opened", "repository": `)
-	w.post(signed("pull_request", "g2", w.Secret, broken), broken, http.StatusBadRequest)
+	post(w, signed("pull_request", "g2", w.Secret, broken), broken, http.StatusBadRequest)
 	large := bytes.Repeat([]byte("x"), 25<<20+1)
 	header := signed("push", "g3", w.Secret, large)
 	header.Set("Expect", "100-continue") // so that the answer comes before the body
-	w.post(header, large, http.StatusRequestEntityTooLarge)
+	post(w, header, large, http.StatusRequestEntityTooLarge)
 	if n := stored() - start; n != 0 {
 		t.Errorf("%d deliveries that cannot be read were stored", n)
 	}
 
-	w.post(signed("star", "g4", w.Secret, ours.Body), ours.Body, http.StatusAccepted)
-	w.post(foreign.Header, foreign.Body, http.StatusAccepted)
+	post(w, signed("star", "g4", w.Secret, ours.Body), ours.Body, http.StatusAccepted)
+	post(w, foreign.Header, foreign.Body, http.StatusAccepted)
 	w.idle()
 	if n := w.count(`SELECT count(*) FROM plans`) + w.count(`SELECT count(*) FROM deliveries WHERE state NOT IN ('ignored')`); n != 0 {
 		t.Errorf("something was done: %d", n)
 	}
-	w.post(ours.Header, ours.Body, http.StatusAccepted)
+	post(w, ours.Header, ours.Body, http.StatusAccepted)
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "planned")
 }
 

@@ -26,13 +26,13 @@ func TestAnOutputAndAnEarlierApprovalOfItsReaderAddUp(t *testing.T) {
 			}
 			second := w.propose("more", edits)
 			w.approved(second)
-			w.commands(first, "freeze "+frozen+" --reason x")
+			commands(w, first, "freeze "+frozen+" --reason x")
 			w.lands(first)
 			w.idle()
 			w.green(w.merged(second, "merge"))
 			w.idle()
 			w.holds("app", "app one")
-			w.commands(second, "unfreeze "+frozen)
+			commands(w, second, "unfreeze "+frozen)
 			w.endsWithoutApproval(second)
 			w.holds("web", "web app two")
 		})
@@ -43,7 +43,7 @@ func TestARevokedOutputStopsItsReaders(t *testing.T) {
 	t.Parallel()
 	w := newChain(t, "root")
 	first := w.propose("two", tf("net", known("two")))
-	w.commands(first, "freeze prod app --reason x")
+	commands(w, first, "freeze prod app --reason x")
 	w.lands(first)
 	w.idle()
 	w.holds("net", "two")
@@ -52,7 +52,7 @@ func TestARevokedOutputStopsItsReaders(t *testing.T) {
 	w.idle()
 	w.Forge.Advance(2e9)
 	w.awaitReaction(must(w.Forge.As(w.Bob).Comment(first, "chant revoke"))(t), "+1")
-	w.commands(second, "unfreeze prod app")
+	commands(w, second, "unfreeze prod app")
 	line := w.asks(second, merge, "has revoked")
 	w.holds("app", "app one")
 	w.Forge.Advance(2e9)
@@ -102,7 +102,7 @@ func TestAnAuthorDoesNotApproveTheReadersOfTheirOutput(t *testing.T) {
 	w.holds("app", "one")
 }
 
-func (w *world) commands(pr *forgetest.Pull, command string) {
+func commands(w *world, pr *forgetest.Pull, command string) {
 	w.t.Helper()
 	w.says(pr, "chant "+command)
 	w.idle()

@@ -40,7 +40,7 @@ func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 			w.awaitStatus(pr.Head(), "chant/apply", "pending", "not covered")
 			line := w.line(pr, "green-"+merge[:12])
 			w.struck(faults[1], func() { must(w.Forge.As(carol).Comment(pr, line))(t) })
-			w.await("the refusal", func() bool { return w.answers() == 1 })
+			w.await("the refusal", func() bool { return answers(w) == 1 })
 			w.idle()
 			w.struck(faults[2], func() { must(w.Forge.As(w.Alice).Comment(pr, line))(t) })
 			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
@@ -54,7 +54,7 @@ func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 			if lines := w.gateLines("green-" + merge[:12]); len(lines) != 2 {
 				t.Errorf("the gate has the lines %+v, want that it waited and that it was approved", lines)
 			}
-			if n := w.answers(); n != 1 {
+			if n := answers(w); n != 1 {
 				t.Errorf("%d answers, want the refusal", n)
 			}
 			w.statusesOnce(pr)

@@ -20,7 +20,7 @@ func (w *world) struck(faults []fault, stimulus func()) {
 }
 
 // answers counts what the app said besides its note.
-func (w *world) answers() int {
+func answers(w *world) int {
 	n := 0
 	for _, c := range w.Repo.Comments(1) {
 		if strings.HasPrefix(c.Body, "<!-- chant-answer:") {

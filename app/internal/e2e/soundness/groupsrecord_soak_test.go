@@ -13,7 +13,7 @@ import (
 
 // pushLedger puts a file on the ledger as somebody would who may push there; "" takes it
 // away.
-func (w *world) pushLedger(path, text string) {
+func pushLedger(w *world, path, text string) {
 	w.t.Helper()
 	dir := filepath.Join(w.t.TempDir(), "ledger")
 	w.git("worktree", "add", "-q", "--detach", dir, ledgerRef)
@@ -48,7 +48,7 @@ func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 		w.await("the approval of "+env, func() bool { return strings.Contains(w.noteOf(pr, env), "Approved by") })
 	}
 	path := record.GroupsPath("", "staging")
-	w.pushLedger(path, `{"version":1,"env":"staging","open":[{"id":"../../x","members":["net"]}]}`)
+	pushLedger(w, path, `{"version":1,"env":"staging","open":[{"id":"../../x","members":["net"]}]}`)
 	merge := must(pr.Merge("merge", w.Alice))(t)
 	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "waits for the checks")
 	w.green(merge)
@@ -69,7 +69,7 @@ func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 		t.Errorf("it is said to be a fault of the machine\n%s", w.shown())
 	}
 
-	w.pushLedger(path, "")
+	pushLedger(w, path, "")
 	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
 	w.awaitStatus(pr.Head(), "chant/apply@staging", "success", "nothing to apply")
 }

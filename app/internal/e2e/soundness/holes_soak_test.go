@@ -157,7 +157,7 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 		w.await("a word to alice", func() bool {
 			return strings.Contains(w.shown(), "this environment is approved by `@bob`. You are not among them.")
 		})
-		w.approvedByHand("green-"+merge[:12], "pr-apply-round-2", w.principal("alice"))
+		approvedByHand(w, "green-"+merge[:12], "pr-apply-round-2", w.principal("alice"))
 		must(w.Forge.As(w.Bob).Comment(pr, "chant apply"))(t)
 		w.awaitNote(pr, "is not from a comment, a review or a button, and is not signed")
 		w.holds("app", "")
@@ -167,7 +167,7 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 
 // approvedByHand appends to the ledger what a command line would, that reads no forge: the
 // approval of the plan that waits at a gate.
-func (w *world) approvedByHand(op, at, by string) {
+func approvedByHand(w *world, op, at, by string) {
 	w.t.Helper()
 	lines := w.gateLines(op)
 	waits := lines[slices.IndexFunc(lines, func(l gate.Record) bool { return l.Gate == at })]

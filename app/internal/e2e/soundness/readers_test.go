@@ -91,7 +91,7 @@ func (w *world) says(pr *forgetest.Pull, text string) {
 }
 
 // setOutput changes the value in net's state, as an apply by hand would.
-func (w *world) setOutput(old, now string) {
+func setOutput(w *world, old, now string) {
 	w.t.Helper()
 	state := string(must(os.ReadFile(w.StateFile("net")))(w.t))
 	if err := os.WriteFile(w.StateFile("net"), []byte(strings.Replace(state, `"value": "`+old+`"`, `"value": "`+now+`"`, 1)), 0o600); err != nil {
@@ -119,7 +119,7 @@ func TestReadersOfAKnownOutputNeedOneApproval(t *testing.T) {
 	applied := w.tool.at(t, "apply", "end")
 	merge := w.lands(pr)
 	applied.wait(w.ctx)
-	w.setOutput("three", "other")
+	setOutput(w, "three", "other")
 	applied.release()
 	w.asks(pr, merge, "`app` reads `net.value`: planned with `\"three\"`, now `\"other\"`")
 	if value, err := os.ReadFile(runs); err == nil {

@@ -14,7 +14,7 @@ func TestAStoppingServerRecordsAnApplyWhoseLastStepEnds(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
 	w.start()
-	_, merge, app := w.applyingApp("start")
+	_, merge, app := applyingApp(w, "start")
 	w.terminate(w.server)
 	app.release()
 	<-w.server.exited
@@ -58,7 +58,7 @@ func TestARestoredDatabaseDoesNotRepeatAnOldConfirmation(t *testing.T) {
 	w := newWorld(t, chain("root"), settings{})
 	w.start()
 	pr, merge, net := w.applyingNet("start")
-	restore := w.backUp()
+	restore := backUp(w)
 	early := must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
 	w.await("the reply", func() bool { return strings.Contains(w.shown(), fmt.Sprintf("-%d-1 -->", early.ID)) })
 	w.loseMachine(w.server, w.stateDir(), net)
@@ -80,7 +80,7 @@ func TestANewerCommitLeavesAloneWhatALostStepReads(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, chain("root"), settings{})
 	w.start()
-	older, merge, app := w.applyingApp("start")
+	older, merge, app := applyingApp(w, "start")
 	w.loseMachine(w.server, w.stateDir(), app)
 	w.start()
 	w.awaitStatus(merge, "chant/apply", "pending", "app may still be applying on a lost machine")
@@ -107,14 +107,14 @@ func TestAnApplyThatNobodySawSucceedIsAnnounced(t *testing.T) {
 	events := newReceiver(t)
 	w := newWorld(t, oneRoot(), events.settings)
 	w.start()
-	pr, merge, app := w.applyingApp("end")
+	pr, merge, app := applyingApp(w, "end")
 	killAll(t, w.server)
 	app.release()
 	w.start()
 	w.awaitStatus(merge, "chant/apply", "success", "applied: 1 root, 1 resource changed")
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 1 root")
 	events.expect(w, "applied[app] [1]")
-	if got, n := w.outcomes(), w.tool.runs("apply"); got != "app applied" || n != 1 {
+	if got, n := outcomes(w), w.tool.runs("apply"); got != "app applied" || n != 1 {
 		t.Errorf("the ledger has %q, after %d applies", got, n)
 	}
 }
@@ -135,12 +135,12 @@ func TestARestoredDatabaseCatchesUpWithTheLedger(t *testing.T) {
 			w := newWorld(t, oneRoot(), events.settings)
 			w.start()
 			w.idle()
-			restore := w.backUp()
-			pr, merge, app := w.applyingApp("start")
+			restore := backUp(w)
+			pr, merge, app := applyingApp(w, "start")
 			w.awaitStatus(merge, "chant/apply", "pending", "applying")
 			w.awaitStatus(pr.Head(), "chant/apply", "pending", "applying")
 			if c.hasRun {
-				restore = w.backUp()
+				restore = backUp(w)
 			}
 			if c.announced {
 				app.release()
@@ -160,7 +160,7 @@ func TestARestoredDatabaseCatchesUpWithTheLedger(t *testing.T) {
 			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 1 root")
 			w.sweep()
 			events.expect(w, "applied[app] [1]")
-			if got, n := w.outcomes(), w.tool.runs("apply"); got != "app applied" || n != 1 {
+			if got, n := outcomes(w), w.tool.runs("apply"); got != "app applied" || n != 1 {
 				t.Errorf("the ledger has %q, after %d applies", got, n)
 			}
 		})

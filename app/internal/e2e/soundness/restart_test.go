@@ -36,7 +36,7 @@ func (w *world) applyingNet(place string) (pr *forgetest.Pull, merge string, at 
 }
 
 // applyingApp is applyingNet for oneRoot.
-func (w *world) applyingApp(place string) (pr *forgetest.Pull, merge string, at *stop) {
+func applyingApp(w *world, place string) (pr *forgetest.Pull, merge string, at *stop) {
 	w.t.Helper()
 	return w.applying(tf("app", plain("two")), place)
 }
@@ -62,7 +62,7 @@ func (w *world) terminate(s *server) {
 }
 
 // outcomes returns what the ledger says that the runs did to each root, as in "net applied".
-func (w *world) outcomes() string {
+func outcomes(w *world) string {
 	w.t.Helper()
 	var all []string
 	for _, path := range w.onLedger("_changes/") {
@@ -89,7 +89,7 @@ func TestAStoppingServerServesUntilItsStepEnds(t *testing.T) {
 	if code, leases := w.server.cmd.ProcessState.ExitCode(), w.git("for-each-ref", leaseRefs); code != 0 || leases != "" {
 		t.Errorf("exit code %d, leases %q", code, leases)
 	}
-	if got := w.outcomes(); got != "net applied" {
+	if got := outcomes(w); got != "net applied" {
 		t.Errorf("the ledger has %q, want only net", got)
 	}
 	w.holds("app", "")
@@ -123,7 +123,7 @@ func (w *world) loseMachine(s *server, stateDir string, at *stop) {
 func (w *world) stateDir() string { return filepath.Join(w.Dir, "server") }
 
 // backUp copies the database, and returns what restores it into an empty state directory.
-func (w *world) backUp() (restore func()) {
+func backUp(w *world) (restore func()) {
 	w.t.Helper()
 	backup := filepath.Join(w.t.TempDir(), "chant.db")
 	db := must(sql.Open("sqlite", "file:"+w.watch.Database+"?mode=ro&_pragma=busy_timeout(60000)"))(w.t)

@@ -34,7 +34,7 @@ func TestASecretThatIsReadIsShownNowhere(t *testing.T) {
 			if got, _ := w.Applied("app", "service"); !strings.HasPrefix(got, "reads again "+secret) {
 				t.Fatalf("app holds %q", got)
 			}
-			w.showsNowhere(secret)
+			showsNowhere(w, secret)
 		})
 	}
 	t.Run("through a remote state", hiddenValuesAreCompared)

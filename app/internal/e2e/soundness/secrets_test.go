@@ -66,7 +66,7 @@ resource "terraform_data" "job" {
 	if ran := must(os.ReadFile(runs))(t); bytes.Count(ran, []byte("\n")) != 1 {
 		t.Errorf("the provisioner has run again:\n%s", ran)
 	}
-	w.showsNowhere(secret)
+	showsNowhere(w, secret)
 	if shown := w.shown() + w.git("log", "-p", "--all"); strings.Contains(shown, strings.ToUpper(secret)) {
 		t.Errorf("a value that derives from the secret is shown:\n%s", shown)
 	}
@@ -87,7 +87,7 @@ var told = strings.Replace(passing, "  input", "  provisioner \"local-exec\" {\n
 
 // showsNowhere ends the server, and fails where a text is on the forge or in anything
 // that the server keeps.
-func (w *world) showsNowhere(text string) {
+func showsNowhere(w *world, text string) {
 	w.t.Helper()
 	w.server.stop()
 	if strings.Contains(w.shown()+w.git("log", "-p", "--all"), text) {
@@ -136,5 +136,5 @@ func TestASecretThatIsHandedOnIsShownNowhere(t *testing.T) {
 	if got, _ := w.Applied("edge", "service"); !strings.HasPrefix(got, "reads again on from "+secret) {
 		t.Fatalf("edge holds %q", got)
 	}
-	w.showsNowhere(secret)
+	showsNowhere(w, secret)
 }

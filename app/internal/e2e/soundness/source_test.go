@@ -84,7 +84,7 @@ func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	line := w.line(second, "green-"+merge[:12])
 	rows := covers(w.note(second))
 	for _, tw := range twins {
-		before, after := w.planDigest(first, tw.name), w.planDigest(second, tw.name)
+		before, after := planDigest(w, first, tw.name), planDigest(w, second, tw.name)
 		if before == "" || before != after {
 			t.Fatalf("%s: the plans have the digests %q and %q; they prove nothing unless they are equal", tw.how, before, after)
 		}
@@ -109,7 +109,7 @@ func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 
 // planDigest is a member's plan digest in the document that was approved or
 // recorded for a pull request, read from the server's own page of the plan.
-func (w *world) planDigest(pr interface{ Head() string }, member string) string {
+func planDigest(w *world, pr interface{ Head() string }, member string) string {
 	w.t.Helper()
 	for _, p := range w.plans(pr.Head()) {
 		for _, m := range p.Members {

@@ -32,7 +32,7 @@ func TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad(t *testing.T) {
 			}}, settings{})
 			w.start()
 			may := filepath.Join(w.State, "second-may")
-			pr, op := w.failedAtItsGate("second", map[string]string{
+			pr, op := failedAtItsGate(w, "second", map[string]string{
 				"roots/first/main.tf": plain("two"), "roots/second/main.tf": patient("two", may),
 				"roots/third/main.tf": plain("two"), "roots/fourth/main.tf": plain("two"),
 			})

@@ -24,7 +24,7 @@ func patient(value, file string) string {
 
 // failedAtItsGate merges files without an approval, approves the green commit at its
 // own gate, op, and waits until the apply failed at a member.
-func (w *world) failedAtItsGate(member string, files map[string]string) (pr *forgetest.Pull, op string) {
+func failedAtItsGate(w *world, member string, files map[string]string) (pr *forgetest.Pull, op string) {
 	w.t.Helper()
 	pr = w.propose("two", files)
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "planned: ")

@@ -37,20 +37,20 @@ func (f *addressForge) Requester(context.Context, engine.Repo, engine.Change) (s
 	return f.requester, nil
 }
 
-func (e *estate) withAddress() *addressForge {
+func withAddress(e *estate) *addressForge {
 	f := &addressForge{memoryForge: e.forge}
 	e.base.Forge = f
 	return f
 }
 
 // mapAddress opens pull request 5, which maps laptop.
-func (e *estate) mapAddress(to string) {
+func mapAddress(e *estate, to string) {
 	e.edit(5, workspaceFile, `"tick"`, fmt.Sprintf(`"authors": {%q: %q}, "tick"`, laptop, to))
 }
 
-func (e *estate) mergeMapping(to string) {
+func mergeMapping(e *estate, to string) {
 	e.t.Helper()
-	e.mapAddress(to)
+	mapAddress(e, to)
 	e.check(e.approvePull("alice", 5))
 	e.merge(5)
 }
@@ -86,7 +86,7 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 	}
 	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
 		"is linked after the merge": func(e *estate) {
-			f := e.withAddress()
+			f := withAddress(e)
 			e.mergeUnapproved(1, rootB, "1", "2")
 			a := e.ends(3, "11111")
 			e.contains(fmt.Sprint(e.approveRoot("alice", "", a)), unknown)
@@ -94,45 +94,45 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 			needsAnotherThanCarol(e, a)
 		},
 		"is mapped after a merge that failed to plan": func(e *estate) {
-			e.withAddress()
+			withAddress(e)
 			e.planner.down = "b"
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.planner.down = ""
-			e.mergeMapping("github:carol")
+			mergeMapping(e, "github:carol")
 			needsAnotherThanCarol(e, e.ends(3, "11111"))
 		},
 		"is mapped without an approval": func(e *estate) {
-			e.withAddress()
+			withAddress(e)
 			e.mergeUnapproved(1, rootB, "1", "2")
-			e.mapAddress("tool")
+			mapAddress(e, "tool")
 			e.merge(5)
 			e.contains(fmt.Sprint(e.approveRoot("carol", "", e.ends(3, "11111"))), unknown)
 		},
 		"is not mapped by its own pull request": func(e *estate) {
-			e.withAddress()
+			withAddress(e)
 			e.edit(1, workspaceFile, `"tick"`, `"authors": {"`+laptop+`": "tool"}, "tick"`)
 			e.contains(fmt.Sprint(e.approvePull("alice", 1)), unknown)
 		},
 		"is a tool": func(e *estate) {
-			e.withAddress()
-			e.mergeMapping("tool")
+			withAddress(e)
+			mergeMapping(e, "tool")
 			e.mergeApproved(1, rootB, "1", "2")
 			e.ends(0, "11121")
 		},
 		"blocks a plan that includes its merge": func(e *estate) {
-			f := e.withAddress()
+			f := withAddress(e)
 			e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")
 			blocksTheNext(e, f, "22111")
 		},
 		"blocks a plan that runs its code": func(e *estate) {
-			f := e.withAddress()
+			f := withAddress(e)
 			e.mergeUnapproved(1, estateTF, "runs reviewed", "runs other")
 			e.ends(0, "11111")
 			blocksTheNext(e, f, "12111")
 		},
 		"is mapped in a pushed commit": func(e *estate) {
-			e.withAddress()
-			e.mergeMapping("github:carol")
+			withAddress(e)
+			mergeMapping(e, "github:carol")
 			e.push(rootB, "1", "2")
 			site := e.site()
 			e.check(site.FetchBranch(e.t.Context(), "main"))
@@ -146,7 +146,7 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 func TestThePersonWhoAskedAnAgentIsAnAuthor(t *testing.T) {
 	t.Parallel()
 	e := newEstateByRoot(t, `, "requireReview": true`, "b", "c")
-	e.withAddress().requester = "carol"
+	withAddress(e).requester = "carol"
 	e.edit(2, rootB, "1", "2")
 	e.contains(fmt.Sprint(e.approvePull("carol", 2)), "carol wrote part")
 	e.check(e.approvePull("alice", 2))

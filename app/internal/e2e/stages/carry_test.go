@@ -21,7 +21,7 @@ func (e *estate) by(login string, number int, file, from, to string) {
 }
 
 // editScript opens #1, in which alice edits a script that only b uses.
-func (e *estate) editScript() {
+func editScript(e *estate) {
 	e.write(50, "roots/b/script.tf", readsScript, rootB, "# b = 2\n")
 	e.approveAndMerge(50)
 	e.ends(0, "11121")
@@ -29,7 +29,7 @@ func (e *estate) editScript() {
 }
 
 // useScript opens #2, in which c begins to use that script, and checks whether its plan names #1.
-func (e *estate) useScript(named bool) {
+func useScript(e *estate, named bool) {
 	e.t.Helper()
 	e.write(2, "roots/c/script.tf", readsScript, rootC, "# c = 2\n")
 	if warnings := strings.Join(e.plan(2).Report.Warnings, "\n"); strings.Contains(warnings, "#1 changed code that is new to c") != named {
@@ -41,10 +41,10 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, reviewed, map[string]func(*estate){
 		"unreviewed code, once": func(e *estate) {
-			e.editScript()
+			editScript(e)
 			e.merge(1)
 			e.ends(0, "11121")
-			e.useScript(true)
+			useScript(e, true)
 			e.approveAndMerge(2)
 			a := e.ends(3, "11121")
 			e.check(e.approveRoot("alice", "", a))
@@ -56,10 +56,10 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 			e.ends(0, "11123")
 		},
 		"a merge that is revoked later": func(e *estate) {
-			e.editScript()
+			editScript(e)
 			e.check(e.approvePull("carol", 1))
 			e.merge(1)
-			e.useScript(false)
+			useScript(e, false)
 			e.check(e.approvePull("carol", 2))
 			e.merge(2)
 			e.revoke("pr-1")
@@ -67,10 +67,10 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 			e.ends(0, "11122")
 		},
 		"nothing that is approved": func(e *estate) {
-			e.editScript()
+			editScript(e)
 			e.check(e.approvePull("carol", 1))
 			e.merge(1)
-			e.useScript(false)
+			useScript(e, false)
 			e.approveAndMerge(2)
 			e.ends(0, "11122")
 		},

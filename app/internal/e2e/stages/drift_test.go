@@ -15,20 +15,20 @@ import (
 )
 
 // approvedCorrection lets x drift, and approves its correction.
-func (e *estate) approvedCorrection() {
+func approvedCorrection(e *estate) {
 	e.push("README.md", "text", "words")
 	e.apply("111")
 	e.planner.state["x"] = "9"
-	e.check(e.approveAs("alice", e.correct()))
+	e.check(e.approveAs("alice", correct(e)))
 }
 
-func (e *estate) correct() *applying.Apply {
+func correct(e *estate) *applying.Apply {
 	a, err := e.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"app"}})
 	e.check(err)
 	return a
 }
 
-func (e *estate) checkDrift() error {
+func checkDrift(e *estate) error {
 	_, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
 	return err
 }
@@ -38,25 +38,25 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 	corrects := func(e *estate, number int, want report.Status) {
 		e.t.Helper()
 		e.planner.state["x"] = "9"
-		if a := e.correct(); a.Correction.Number != number || a.Report.Status != want {
+		if a := correct(e); a.Correction.Number != number || a.Report.Status != want {
 			e.t.Errorf("correction %d is %s, want %d %s", a.Correction.Number, a.Report.Status, number, want)
 		}
 	}
 	runEstates(t, map[string]func(*estate){
 		"the drift went away": func(e *estate) {
-			e.approvedCorrection()
+			approvedCorrection(e)
 			e.planner.state["x"] = "1"
-			e.check(e.checkDrift())
-			e.check(e.checkDrift())
+			e.check(checkDrift(e))
+			e.check(checkDrift(e))
 			corrects(e, 2, report.Refused)
 		},
 		"the drift remains": func(e *estate) {
-			e.approvedCorrection()
-			e.check(e.checkDrift())
+			approvedCorrection(e)
+			e.check(checkDrift(e))
 			corrects(e, 1, report.Applied)
 		},
 		"the ledger cannot be written": func(e *estate) {
-			e.approvedCorrection()
+			approvedCorrection(e)
 			e.planner.state["x"] = "1"
 			e.git("config", "receive.hideRefs", "refs")
 			result, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
@@ -64,12 +64,12 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 			e.contains(result.Warning, "correction 1 is still open")
 		},
 		"a running correction writes its own record": func(e *estate) {
-			e.approvedCorrection()
+			approvedCorrection(e)
 			e.planner.state["x"] = "1"
 			other := e.site()
 			other.Leases = lease.Open(other.Clone, "test:2:00000000", lease.SystemClock())
 			e.check(e.Stage.WithLease(e.t.Context(), other, "prod", "", func(*lease.Lease) error {
-				e.contains(fmt.Sprint(e.checkDrift()), drift.ErrOverlapped.Error())
+				e.contains(fmt.Sprint(checkDrift(e)), drift.ErrOverlapped.Error())
 				return nil
 			}))
 			corrects(e, 1, report.Applied)
@@ -78,7 +78,7 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 }
 
 // askToCorrectB asks for a correction of b, and runs it as far as it can go.
-func (e *estate) askToCorrectB(want record.RepairStatus) *repairing.Result {
+func askToCorrectB(e *estate, want record.RepairStatus) *repairing.Result {
 	e.t.Helper()
 	e.askFor(record.Repair{Root: "b", Drift: true, By: "github:carol"})
 	return e.repairs(want, 0)
@@ -97,7 +97,7 @@ func TestARequestedCorrection(t *testing.T) {
 			e.mergeUnapproved(1, rootC, "1", "2")
 			e.ends(3, "11111")
 			e.planner.state["b"] = "9"
-			r := e.askToCorrectB(record.RepairWaiting)
+			r := askToCorrectB(e, record.RepairWaiting)
 			e.contains(r.Apply.Report.Green.Cover[0].Reason, "a drift correction needs its own approval")
 			e.ends(3, "11191")
 			e.check(e.approveRepair("alice", r))
@@ -108,9 +108,9 @@ func TestARequestedCorrection(t *testing.T) {
 		},
 		"ends when a check finds its roots in sync": func(e *estate) {
 			e.planner.state["b"] = "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.planner.state["b"], e.planner.state["c"] = "1", "9"
-			e.check(e.checkDrift())
+			e.check(checkDrift(e))
 			e.planner.state["b"] = "9"
 			e.repairs(record.RepairDone, 0)
 			e.ends(0, "11199")
@@ -118,8 +118,8 @@ func TestARequestedCorrection(t *testing.T) {
 		},
 		"outlives a check that finds its drift": func(e *estate) {
 			e.planner.state["b"] = "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
-			e.check(e.checkDrift())
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
+			e.check(checkDrift(e))
 			e.repairs(record.RepairDone, 0)
 			e.ends(0, "11111")
 		},
@@ -128,7 +128,7 @@ func TestARequestedCorrection(t *testing.T) {
 			e.mergeApproved(1, rootC, "1", "2")
 			e.ends(3, "11111")
 			e.planner.state["b"] = "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.repairs(record.RepairDone, 0)
 			e.ends(3, "11111")
 		},
@@ -137,16 +137,16 @@ func TestARequestedCorrection(t *testing.T) {
 			e.ends(0, "11111")
 			e.freeze("c")
 			e.planner.state["b"], e.planner.state["c"] = "9", "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.contains(fmt.Sprint(e.repairs(record.RepairDone, 0).Apply.AllWarnings()), "leaves it out")
 			e.ends(0, "11119")
 		},
 		"needs a new approval when the drift returns or changes": func(e *estate) {
 			e.planner.state["b"] = "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.repairs(record.RepairDone, 0)
 			e.planner.state["b"] = "9"
-			e.check(e.approveRepair("alice", e.askToCorrectB(record.RepairWaiting)))
+			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.planner.state["b"] = "8"
 			e.repairs(record.RepairWaiting, 0)
 			e.ends(0, "11181")
@@ -155,10 +155,10 @@ func TestARequestedCorrection(t *testing.T) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.ends(3, "11111")
 			e.planner.state["b"] = "9"
-			e.contains(e.askToCorrectB(record.RepairFailed).Problem, "Apply or revert that change first")
+			e.contains(askToCorrectB(e, record.RepairFailed).Problem, "Apply or revert that change first")
 		},
 		"ends if there is no drift": func(e *estate) {
-			e.askToCorrectB(record.RepairDone)
+			askToCorrectB(e, record.RepairDone)
 			audited(e)
 		},
 	})

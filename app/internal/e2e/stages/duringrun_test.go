@@ -15,7 +15,7 @@ import (
 )
 
 // mergeAllRoots merges and returns an approved change of app, b and c, which apply in that order.
-func (e *estate) mergeAllRoots() string {
+func mergeAllRoots(e *estate) string {
 	e.edit(1, estateTF, "x = 1", "x = 2")
 	e.edit(1, rootB, "1", "2")
 	e.mergeApproved(1, rootC, "1", "2")
@@ -23,7 +23,7 @@ func (e *estate) mergeAllRoots() string {
 }
 
 // whileAppApplies calls act once, when the first root has started.
-func (e *estate) whileAppApplies(act func()) {
+func whileAppApplies(e *estate, act func()) {
 	e.planner.before = func(string) error {
 		e.planner.before = nil
 		saved := maps.Clone(e.planner.next) // another plan would replace them
@@ -34,7 +34,7 @@ func (e *estate) whileAppApplies(act func()) {
 }
 
 // endsAt is ends for an older commit, while the tip is not green.
-func (e *estate) endsAt(commit string, code int, values string) *applying.Apply {
+func endsAt(e *estate, commit string, code int, values string) *applying.Apply {
 	e.t.Helper()
 	tip := e.tip
 	e.tip = commit
@@ -42,7 +42,7 @@ func (e *estate) endsAt(commit string, code int, values string) *applying.Apply 
 	return e.ends(code, values)
 }
 
-func (e *estate) cancelMerge(merge string, roots ...string) {
+func cancelMerge(e *estate, merge string, roots ...string) {
 	e.check(repository.EditHolds(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) {
 		env.CancelMerge(merge, roots, "github:bob", gate.Timestamp(e.Now()))
 	}))
@@ -55,9 +55,9 @@ func TestCancellingOneMerge(t *testing.T) {
 	}
 	runByRoot(t, "", map[string]func(*estate){
 		"the run continues without its root, which only a later request resumes": func(e *estate) {
-			merge := e.mergeAllRoots()
+			merge := mergeAllRoots(e)
 			before := gate.Timestamp(e.Now())
-			e.whileAppApplies(func() { e.cancelMerge(merge, "b") })
+			whileAppApplies(e, func() { cancelMerge(e, merge, "b") })
 			e.earlier = e.ends(1, "21112")
 			resume(e, before)
 			e.mergeDocs(2)
@@ -66,10 +66,10 @@ func TestCancellingOneMerge(t *testing.T) {
 			e.ends(0, "21122")
 		},
 		"an older run of the same root neither stops nor ends the cancel": func(e *estate) {
-			e.mergeAllRoots()
-			e.whileAppApplies(func() {
+			mergeAllRoots(e)
+			whileAppApplies(e, func() {
 				e.mergeApproved(2, rootB, "2", "3")
-				e.cancelMerge(e.tip, "b")
+				cancelMerge(e, e.tip, "b")
 			})
 			e.ends(0, "21122")
 			if a := e.ends(1, "21122"); a.Stops["b"].Cause != record.Cancelled {
@@ -79,7 +79,7 @@ func TestCancellingOneMerge(t *testing.T) {
 			e.ends(0, "21142")
 		},
 		"only unfinished roots count": func(e *estate) {
-			first := e.mergeAllRoots()
+			first := mergeAllRoots(e)
 			e.freeze("b")
 			e.ends(3, "21112")
 			e.mergeApproved(2, rootC, "2", "3")

@@ -28,7 +28,7 @@ import (
 )
 
 // initialise replaces the declaration with what chant init writes, and adds settings to its environment and to x-bot.
-func (e *estate) initialise(env, bot string, files map[string][]byte) {
+func initialise(e *estate, env, bot string, files map[string][]byte) {
 	e.t.Helper()
 	dir := e.t.TempDir()
 	gittest.Run(e.t, dir, "init", "-q", "-b", "main")
@@ -154,7 +154,7 @@ func (row gateRow) prepare(t *testing.T) *cell {
 	if row.component != "" {
 		files["c.component.json"] = []byte(row.component)
 	}
-	c.initialise(row.env, row.bot, files)
+	initialise(c.estate, row.env, row.bot, files)
 	c.edit(1, rootB, "1", "2")
 	c.edit(1, rootC, "1", "2")
 	if row.approved {

@@ -59,7 +59,7 @@ func (e *estate) outcome(a *applying.Apply, err error) (bool, *guards.GateAnswer
 }
 
 // changeBAndC makes a green commit that changes two roots of one wave. c has a gate of its own.
-func (e *estate) changeBAndC() {
+func changeBAndC(e *estate) {
 	e.tip = gittest.Write(e.t, e.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"c.component.json": []byte(gatedComponent), rootB: []byte("# b = 2\n"), rootC: []byte("# c = 2\n")}})
 	e.git("update-ref", "refs/tags/ci/green/"+e.tip, e.tip)
 }
@@ -69,9 +69,9 @@ func (e *estate) greenApply() (bool, *guards.GateAnswer) {
 }
 
 // rollOut is a fan-out of the tip's changes.
-func (e *estate) rollOut(in deploying.RolloutInput) attempt {
+func rollOut(e *estate, in deploying.RolloutInput) attempt {
 	base := e.tip
-	e.changeBAndC()
+	changeBAndC(e)
 	return func() (bool, *guards.GateAnswer) {
 		ctx, site := e.t.Context(), e.site()
 		e.check(site.FetchBranch(ctx, "main"))
@@ -104,23 +104,23 @@ func (e *estate) rollOutOf(d *deploying.Deployment, selection graph.Selection, i
 // guardedPaths prepare an estate, and return how to apply b and c.
 var guardedPaths = map[string]func(e *estate) attempt{
 	"apply": func(e *estate) attempt {
-		e.changeBAndC()
+		changeBAndC(e)
 		return e.greenApply
 	},
 	"apply by root": func(e *estate) attempt {
 		e.declare(`{"name": "prod", "branch": "main", "applyOnMerge": true, "applyBy": "root"}`)
-		e.changeBAndC()
+		changeBAndC(e)
 		return e.greenApply
 	},
 	"promote": func(e *estate) attempt {
-		e.changeBAndC()
+		changeBAndC(e)
 		return func() (bool, *guards.GateAnswer) {
 			in := applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Gate: "ship", Dir: e.t.TempDir(), Journal: noJournal{}}
 			return e.outcome(applying.Promote(e.t.Context(), e.Stage, applying.PromoteInput{ApplyInput: in, Head: e.tip}))
 		}
 	},
 	"drift correction": func(e *estate) attempt {
-		e.changeBAndC()
+		changeBAndC(e)
 		e.planner.state["b"], e.planner.state["c"] = "2", "2"
 		e.applyIn("prod", report.Nothing)
 		e.planner.state["b"], e.planner.state["c"] = "1", "1"
@@ -128,8 +128,8 @@ var guardedPaths = map[string]func(e *estate) attempt{
 			return e.outcome(e.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"b", "c"}}))
 		}
 	},
-	"fan-out":         func(e *estate) attempt { return e.rollOut(deploying.RolloutInput{Gate: "ship"}) },
-	"fan-out by wave": func(e *estate) attempt { return e.rollOut(deploying.RolloutInput{WaveGate: "ship"}) },
+	"fan-out":         func(e *estate) attempt { return rollOut(e, deploying.RolloutInput{Gate: "ship"}) },
+	"fan-out by wave": func(e *estate) attempt { return rollOut(e, deploying.RolloutInput{WaveGate: "ship"}) },
 }
 
 // guardedRun approves the gates of one path, and remembers the last approval at each kind.

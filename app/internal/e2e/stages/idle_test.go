@@ -18,13 +18,13 @@ import (
 const unreviewedWarning = "#1 changed b with nothing to apply"
 
 // passIdle merges a change to the code of b that nobody approves, and that has nothing to apply.
-func (e *estate) passIdle() {
+func passIdle(e *estate) {
 	e.mergeUnapproved(1, rootB, "# b = 1", "# b = 1\n#\n#\n# runs something")
 	e.ends(0, "11111")
 }
 
 // namesIdle opens a pull request that changes b, and checks whether its plan names that merge.
-func (e *estate) namesIdle(number int, from, to string, want bool) {
+func namesIdle(e *estate, number int, from, to string, want bool) {
 	e.t.Helper()
 	e.edit(number, rootB, from, to)
 	if warnings := strings.Join(e.plan(number).Report.Warnings, "\n"); strings.Contains(warnings, "with nothing to apply") != want {
@@ -36,8 +36,8 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
 		"two people review each other's code": func(e *estate) {
-			e.passIdle()
-			e.namesIdle(2, "b = 1", "b = 2", true)
+			passIdle(e)
+			namesIdle(e, 2, "b = 1", "b = 2", true)
 			e.forge.pulls[2].Author.Login = "alice"
 			e.check(e.approvePull("bob", 2))
 			if a := e.plan(2).Report.Approval; a.Status == report.Approved || len(a.Uncovered) != 1 || !strings.Contains(a.Uncovered[0].Reason, "unapproved code of #1") {
@@ -46,23 +46,23 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.approveAndMerge(2)
 			e.ends(0, "11121")
 			e.contains(fmt.Sprintf("%+v", e.audit().Applies), "Approver:github:alice")
-			e.namesIdle(3, "b = 2", "b = 3", false)
+			namesIdle(e, 3, "b = 2", "b = 3", false)
 		},
 		"its author cannot approve a correction alone": func(e *estate) {
-			e.passIdle()
+			passIdle(e)
 			e.planner.state["b"] = "7"
-			a := e.correctB()
+			a := correctB(e)
 			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
 			e.check(e.approveAs("bob", a))
-			e.contains(e.correctB().Report.Message, "did not write #1")
+			e.contains(correctB(e).Report.Message, "did not write #1")
 			e.check(e.approveAs("alice", a))
-			if e.correctB(); e.planner.state["b"] != "1" {
+			if correctB(e); e.planner.state["b"] != "1" {
 				e.t.Error("the drift remains")
 			}
-			e.namesIdle(2, "b = 1", "b = 2", false)
+			namesIdle(e, 2, "b = 1", "b = 2", false)
 		},
 		"a replacement runs it too": func(e *estate) {
-			e.passIdle()
+			passIdle(e)
 			e.askToReplace("a.b")
 			r := e.repairs(record.RepairWaiting, 0)
 			e.contains(strings.Join(r.Apply.AllWarnings(), ""), unreviewedWarning)
@@ -70,25 +70,25 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.repairs(record.RepairWaiting, 0)
 			e.check(e.approveRepair("carol", r)) // who asked for it
 			e.repairs(record.RepairDone, 1)
-			e.namesIdle(2, "b = 1", "b = 2", false)
+			namesIdle(e, 2, "b = 1", "b = 2", false)
 		},
 		"a revert ends it": func(e *estate) {
-			e.passIdle()
+			passIdle(e)
 			e.mergeUnapproved(2, rootB, "\n#\n#\n# runs something", "")
 			e.ends(0, "11111")
-			e.namesIdle(3, "b = 1", "b = 2", false)
+			namesIdle(e, 3, "b = 1", "b = 2", false)
 		},
 		"its approval counts until it is revoked": func(e *estate) {
 			e.mergeApproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
 			e.ends(0, "11111")
-			e.namesIdle(2, "b = 1", "b = 2", false)
+			namesIdle(e, 2, "b = 1", "b = 2", false)
 			e.approveAndMerge(2)
 			e.revoke("pr-1")
 			a := e.waits("111", cover.CodeHeld)
 			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
 			e.check(e.approveRoot("alice", "", a))
 			e.ends(0, "11121")
-			e.namesIdle(3, "b = 2", "b = 3", false)
+			namesIdle(e, 3, "b = 2", "b = 3", false)
 		},
 		"a revocation during the apply that would run it": func(e *estate) {
 			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n# runs something")
@@ -121,16 +121,16 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			}
 		},
 		"it follows the root's state": func(e *estate) {
-			e.passIdle()
+			passIdle(e)
 			e.edit(2, configFile, `"b":`, `"bb":`)
 			e.mergeApproved(2, "b.component.json", `"root":"b"`, `"root":"bb"`)
 			e.ends(0, "11111")
-			e.namesIdle(3, "b = 1", "b = 2", true)
+			namesIdle(e, 3, "b = 1", "b = 2", true)
 		},
 	})
 }
 
-func (e *estate) correctB() *applying.Apply {
+func correctB(e *estate) *applying.Apply {
 	a, err := e.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"b"}})
 	e.check(err)
 	return a
@@ -145,7 +145,7 @@ func TestACommentIsNoCode(t *testing.T) {
 			e.check(e.approvePull("alice", 1))
 			e.mergeUnapproved(2, file, plain, commented)
 			e.ends(0, "11111")
-			e.namesIdle(3, "b = 1", "b = 3", false)
+			namesIdle(e, 3, "b = 1", "b = 3", false)
 			e.merge(1)
 			e.ends(0, "11121")
 		},

@@ -12,12 +12,12 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-func (e *estate) excludeRoot(number int, name string) {
+func excludeRoot(e *estate, number int, name string) {
 	e.write(number, configFile, configWith(`"exclude": ["roots/`+name+`"], "rules": [`+ruleOfRoots+`]`))
 	e.merge(number)
 }
 
-func (e *estate) storedStates() record.States {
+func storedStates(e *estate) record.States {
 	env, err := repository.EnvOf(e.t.Context(), e.site(), "", "prod")
 	e.check(err)
 	return env.States
@@ -27,7 +27,7 @@ func TestAnApplyNamesTheChangesThatALeftOutRootMisses(t *testing.T) {
 	t.Parallel()
 	overtaken := func(e *estate, root string) {
 		e.check(e.approvePull("alice", 1))
-		e.excludeRoot(2, root)
+		excludeRoot(e, 2, root)
 		e.has(0, "1,1,")
 		e.merge(1)
 	}
@@ -40,7 +40,7 @@ func TestAnApplyNamesTheChangesThatALeftOutRootMisses(t *testing.T) {
 		"one root of two": {func(e *estate) {
 			e.write(1, rootB, rootWith("b", 2), rootC, rootWith("c", 2))
 			e.approveAndMerge(1)
-			e.excludeRoot(2, "b")
+			excludeRoot(e, 2, "b")
 		}, "1,2,", "b"},
 		"another root": {func(e *estate) { e.write(1, rootC, rootWith("c", 2)); overtaken(e, "b") }, "1,2,", ""},
 		"a renamed root": {func(e *estate) {
@@ -55,7 +55,7 @@ func TestAnApplyNamesTheChangesThatALeftOutRootMisses(t *testing.T) {
 			e := newRuledEstate(t)
 			tt.play(e)
 			warnings := fmt.Sprint(e.has(0, tt.state).AllWarnings())
-			missed := strings.Join(e.storedStates().Missed[e.forge.pulls[1].MergeCommit], " ")
+			missed := strings.Join(storedStates(e).Missed[e.forge.pulls[1].MergeCommit], " ")
 			if missed != tt.missed || strings.Contains(warnings, "misses the change of #1") != (missed != "") {
 				t.Errorf("missed %q, want %q: %s", missed, tt.missed, warnings)
 			}
@@ -90,9 +90,9 @@ func TestALeftOutStateStaysInItsEnvironment(t *testing.T) {
 			e.applyIn("dev", report.Refused)
 		},
 		"until it is declared again": func(e *estate) {
-			e.excludeRoot(2, "none")
+			excludeRoot(e, 2, "none")
 			e.has(0, "1,1,")
-			if left := e.storedStates().Left; len(left) > 0 {
+			if left := storedStates(e).Left; len(left) > 0 {
 				e.t.Errorf("left: %v", left)
 			}
 		},
@@ -110,7 +110,7 @@ func TestALeftOutStateStaysInItsEnvironment(t *testing.T) {
 			e.merge(100)
 			e.freeze("b")
 			e.has(0, "1,1,")
-			e.excludeRoot(1, "b")
+			excludeRoot(e, 1, "b")
 			e.has(0, "1,1,")
 			e.applyIn("dev", report.Nothing)
 			play(e)

@@ -61,25 +61,25 @@ func TestAnApprovalAndAConflict(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(*estate){
 		"it survives the resolution": func(e *estate) {
-			e.approvedWithConflict()
-			e.resolve("README.md", "both")
+			approvedWithConflict(e)
+			resolve(e, "README.md", "both")
 			if r := e.plan(1).Report; len(r.Warnings) > 0 {
 				e.t.Errorf("%q", r.Warnings)
 			}
 			e.counts("211")
 		},
 		"it survives an approved merge that adds to the conflict": func(e *estate) {
-			e.approvedWithConflict()
+			approvedWithConflict(e)
 			e.edit(3, "README.md", "more", "yet more")
 			e.approved(3, "z = 1", "z = 2")
 			e.merge(3)
 			e.apply("112")
-			e.resolve("README.md", "both")
+			resolve(e, "README.md", "both")
 			e.counts("212")
 		},
 		"it ends if the resolution changes the root": func(e *estate) {
-			e.approvedWithConflict()
-			e.resolve("README.md", "both")
+			approvedWithConflict(e)
+			resolve(e, "README.md", "both")
 			e.edit(1, estateTF, "runs reviewed", "runs other")
 			e.lost("111", "after the approval")
 		},
@@ -94,7 +94,7 @@ func TestAnApprovalAndAConflict(t *testing.T) {
 			e.merge(2)
 			e.apply("112")
 			e.refused(1, "conflict in "+input)
-			e.resolve(input, "mine")
+			resolve(e, input, "mine")
 			e.lost("112", "no longer merge")
 		},
 	} {

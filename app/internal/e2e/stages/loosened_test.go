@@ -46,7 +46,7 @@ func (e *estate) refreshes(attribute string) {
 }
 
 // resolve merges the tip into pull request 1, which sets x to 2, and gives one file a text.
-func (e *estate) resolve(file, text string) {
+func resolve(e *estate, file, text string) {
 	p := e.forge.pulls[1]
 	code := strings.Replace(e.git("show", e.tip+":"+estateTF), "x = 1", "x = 2", 1) + "\n"
 	files := gittest.Write(e.t, e.remote, gittest.Commit{Branch: "resolving", From: e.tip, Files: map[string][]byte{estateTF: []byte(code), file: []byte(text)}})
@@ -54,7 +54,7 @@ func (e *estate) resolve(file, text string) {
 	e.git("update-ref", "refs/heads/pr1", p.Head)
 }
 
-func (e *estate) approvedWithConflict() {
+func approvedWithConflict(e *estate) {
 	e.edit(1, "README.md", "text", "mine")
 	e.mergeDocs(2)
 	e.approved(1, "x = 1", "x = 2")

@@ -11,7 +11,7 @@ import (
 )
 
 // ownedByProd applies a commit in which only boss approves for the root.
-func (e *estate) ownedByProd() {
+func ownedByProd(e *estate) {
 	e.declare(envWith("dev", "none", "alice"), envWith("prod", "app", "boss"))
 	e.push("README.md", "text", "words")
 	e.applyIn("dev", report.Nothing)
@@ -19,7 +19,7 @@ func (e *estate) ownedByProd() {
 }
 
 // moveByBoss checks that boss, and not alice, can approve the move in an environment.
-func (e *estate) moveByBoss(env string) {
+func moveByBoss(e *estate, env string) {
 	e.t.Helper()
 	a := e.applyIn(env, report.Refused)
 	e.contains(strings.Join(a.AllWarnings(), "\n"), "approving this plan approves the move")
@@ -29,7 +29,7 @@ func (e *estate) moveByBoss(env string) {
 }
 
 // changeByAlice checks that the state has the rules of its new environment.
-func (e *estate) changeByAlice(env string) {
+func changeByAlice(e *estate, env string) {
 	e.t.Helper()
 	e.push(estateTF, "y = 1", "y = 2")
 	e.check(e.approveAs("alice", e.applyIn(env, report.Refused)))
@@ -41,7 +41,7 @@ func TestAStateKeepsItsRules(t *testing.T) {
 	dev := envWith("dev", "app", "alice")
 	runEstates(t, map[string]func(*estate){
 		"deleted, then declared again as the message says": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.declare(dev)
 			e.contains(e.applyIn("dev", report.PlanFailed).Report.Message, "approvers github:boss")
 			e.declare(dev, envWith("prod", "none", "alice"))
@@ -49,37 +49,37 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.declare(dev)
 			e.contains(e.applyIn("dev", report.PlanFailed).Report.Message, "Declare prod again")
 			e.declare(dev, envWith("prod", "none", "boss"))
-			e.moveByBoss("prod")
+			moveByBoss(e, "prod")
 			e.declare(dev)
-			e.changeByAlice("dev")
+			changeByAlice(e, "dev")
 		},
 		"deleted first, and given away later": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.declare(envWith("dev", "none", "alice"))
 			e.applyIn("dev", report.Nothing)
 			e.declare(dev)
 			e.applyIn("dev", report.PlanFailed)
 		},
 		"put on another branch": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.declare(dev, `{"name": "prod", "branch": "gone", "components": ["none"]}`)
 			e.applyIn("dev", report.PlanFailed)
 		},
 		"renamed": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.declare(envWith("live", "app", "boss"))
 			e.contains(e.applyIn("live", report.Refused).Report.Message, "its state moves here from another environment")
-			e.moveByBoss("live")
+			moveByBoss(e, "live")
 			e.declare(strings.Replace(envWith("live", "app", "boss"), `"github:boss"`, `"github:boss", "github:alice"`, 1))
 			e.applyIn("live", report.Nothing)
-			e.changeByAlice("live")
+			changeByAlice(e, "live")
 		},
 		"renamed with other rules, then corrected as the message says": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.declare(envWith("live", "app", "alice"))
 			e.contains(e.applyIn("live", report.PlanFailed).Report.Message, "give it those rules")
 			e.declare(envWith("live", "app", "boss"))
-			e.moveByBoss("live")
+			moveByBoss(e, "live")
 		},
 		"split off to a new environment": func(e *estate) {
 			e.declare(`{"name": "prod", "applyOnMerge": true, "approvers": ["github:boss"]}`)
@@ -87,18 +87,18 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.declare(dev, envWith("prod", "none", "boss"))
 			e.push(estateTF, "x = 1", "x = 2")
 			e.applyIn("dev", report.Nothing)
-			e.moveByBoss("prod")
+			moveByBoss(e, "prod")
 		},
 		"moved while disabled": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.push("app.component.json", "{", `{"enabled": false,`)
 			e.declare(dev, envWith("prod", "none", "boss"))
 			e.contains(e.applyIn("prod", report.PlanFailed).Report.Message, "enable it")
 			e.push("app.component.json", `"enabled": false,`, "")
-			e.moveByBoss("prod")
+			moveByBoss(e, "prod")
 		},
 		"every environment deleted": func(e *estate) {
-			e.ownedByProd()
+			ownedByProd(e)
 			e.DefaultEnv = "prod"
 			e.declare()
 			e.push(estateTF, "x = 1", "x = 2")
@@ -118,7 +118,7 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.push("README.md", "text", "words")
 			e.applyIn("prod", report.Nothing)
 			e.declare(dev)
-			e.changeByAlice("dev")
+			changeByAlice(e, "dev")
 		},
 	})
 }

@@ -288,13 +288,13 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 			e.contains(e.approvers(), "github:alice github:bob")
 		},
 		"a cancel holds the rest until it is asked for": func(e *estate) {
-			e.cancelAfterFirst()
+			cancelAfterFirst(e)
 			e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
 			e.apply("211")
 			e.contains(e.planner.state["b"], "2")
 		},
 		"or until it is approved again": func(e *estate) {
-			e.cancelAfterFirst()
+			cancelAfterFirst(e)
 			e.edit(4, "roots/b/main.tf", "2", "3")
 			e.check(e.approvePull("alice", 4))
 			e.merge(4)
@@ -316,7 +316,7 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 }
 
 // cancelAfterFirst cancels the apply during its first root, and checks that a newer commit waits.
-func (e *estate) cancelAfterFirst() {
+func cancelAfterFirst(e *estate) {
 	e.planner.before = func(string) error { e.cancel.Cancel("carol"); return nil }
 	e.apply("211")
 	e.planner.before = nil

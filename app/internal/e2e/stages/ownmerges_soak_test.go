@@ -71,7 +71,7 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.write(50, "roots/b/prod.tfvars", "v = 1")
 			e.edit(50, configFile, `"dir":"roots/b"`, `"dir":"roots/b","varFiles":["prod.tfvars"]`)
 			e.merge(50)
-			e.addCodeOwners("prod.tfvars @carol\n")
+			addCodeOwners(e, "prod.tfvars @carol\n")
 			e.edit(1, configFile, `,"varFiles":["prod.tfvars"]`, "")
 			e.mergeApproved(1, rootB, "1", "2")
 			e.ends(3, "11111")
@@ -81,13 +81,13 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.ends(0, "11131")
 		},
 		"other code lapses an owner's approval of a sensitive value": func(e *estate) {
-			e.ownSensitiveUpdate()
+			ownSensitiveUpdate(e)
 			e.mergeApproved(2, "roots/b/text.tf", "text =", "other =")
 			e.merge(1)
 			e.opensWith("11121", "carol")
 		},
 		"so does code that is merged after it": func(e *estate) {
-			e.ownSensitiveUpdate()
+			ownSensitiveUpdate(e)
 			e.edit(2, "roots/b/text.tf", "text =", "other =")
 			e.check(e.approvePull("alice", 2))
 			e.merge(1)
@@ -95,13 +95,13 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.opensWith("11121", "carol")
 		},
 		"a change to another root does not": func(e *estate) {
-			e.ownSensitiveUpdate()
+			ownSensitiveUpdate(e)
 			e.mergeApproved(2, "roots/c/text.tf", "text =", "other =")
 			e.merge(1)
 			e.ends(0, "11121")
 		},
 		"a code owner is not asked about a merge of other files": func(e *estate) {
-			e.addCodeOwners("/roots/app/text.tf @carol\n")
+			addCodeOwners(e, "/roots/app/text.tf @carol\n")
 			e.by("carol", 1, estateTF, "x = 1", "x = 2")
 			e.merge(1)
 			e.mergeUnapproved(2, "roots/app/text.tf", "text =", "other =")
@@ -113,7 +113,7 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 func TestAPullRequestNamesTheOwnersThatAnEarlierMergeLacks(t *testing.T) {
 	t.Parallel()
 	e := newEstateByRoot(t, "", "b", "c")
-	e.addCodeOwners("/roots/app/text.tf @carol\n")
+	addCodeOwners(e, "/roots/app/text.tf @carol\n")
 	e.edit(1, "roots/app/text.tf", "text =", "other =")
 	e.edit(1, rootB, "1", "2")
 	e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")

@@ -22,7 +22,7 @@ func (e *estate) addRules(fields string, namesAndTexts ...string) {
 	e.ends(0, "11111")
 }
 
-func (e *estate) addCodeOwners(text string) {
+func addCodeOwners(e *estate, text string) {
 	e.addRules(`"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}]`, "CODEOWNERS", text)
 }
 
@@ -55,7 +55,7 @@ func (p sensitivePlanner) Plan(ctx context.Context, t engine.Target, sink engine
 }
 
 // ownSensitiveUpdate has carol, who owns updates, approve one of b in #1.
-func (e *estate) ownSensitiveUpdate() {
+func ownSensitiveUpdate(e *estate) {
 	e.addRules(`"owners": [{"name": "updates", "actions": ["update"], "approvers": ["github:carol"]}]`)
 	e.Drivers = sensitivePlanner{queuedPlanner{e.planner, func() {}}}
 	e.edit(1, rootB, "1", "2")
@@ -65,7 +65,7 @@ func (e *estate) ownSensitiveUpdate() {
 func TestSettingsBelongToTheOwnersOfTheirFile(t *testing.T) {
 	t.Parallel()
 	e := newEstateByRoot(t, "", "b", "c")
-	e.addCodeOwners("/chant.config.json @carol\n")
+	addCodeOwners(e, "/chant.config.json @carol\n")
 	e.edit(1, configFile, `"dir":"roots/b"`, `"dir":"roots/b","watch":["scripts/*"]`)
 	e.mergeForBoth(1, "1", "2")
 	e.check(e.approveRoot("carol", "", e.ends(3, "11112")))
@@ -73,7 +73,7 @@ func TestSettingsBelongToTheOwnersOfTheirFile(t *testing.T) {
 }
 
 // waiveApp waives the denials of app in a pull request.
-func (e *estate) waiveApp(number int) { e.waive(number, "app") }
+func waiveApp(e *estate, number int) { e.waive(number, "app") }
 
 func (e *estate) waive(number int, root string) {
 	p := e.plan(number)
@@ -98,15 +98,15 @@ func TestOnlyTheFreshPlansDenialsCount(t *testing.T) {
 		"waivers do not add up": func(e *estate) {
 			denied(e)
 			e.approved(2, "y = 1", "y = 2")
-			e.waiveApp(1)
-			e.waiveApp(2)
+			waiveApp(e, 1)
+			waiveApp(e, 2)
 			e.merge(1)
 			e.merge(2)
 			e.waits("111", cover.CodeDenied)
 		},
 		"an inherited denial ends with its merge": func(e *estate) {
 			denied(e)
-			e.waiveApp(1)
+			waiveApp(e, 1)
 			first := e.merge(1).Commit
 			e.mergeApproved(2, estateTF, "y = 1", "y = 2")
 			e.applyAt(first)

@@ -18,8 +18,8 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 			e.half()
 			a := e.ends(3, "11111")
 			e.contains(a.Report.Message, "1 of 2 approvals, by github:alice")
-			e.soFar(a, "alice")
-			e.vote("carol", a)
+			soFar(e, a, "alice")
+			vote(e, "carol", a)
 			snap, err := e.site().Ledger.Snapshot(e.t.Context())
 			e.check(err)
 			if due, err := applying.CanResume(e.t.Context(), e.Stage, e.site(), snap, a); !due {
@@ -31,8 +31,8 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 		"a review and a gate": func(e *estate) {
 			e.mergeApproved(1, estateTF, "x = 1", "x = 2")
 			a := e.ends(3, "11111")
-			e.soFar(a, "alice")
-			e.vote("carol", a)
+			soFar(e, a, "alice")
+			vote(e, "carol", a)
 			e.ends(0, "21111")
 			e.audited("alice carol")
 			e.changeApprover("pr-1", "alice", "dave")
@@ -40,36 +40,36 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 		},
 		"the same person twice": func(e *estate) {
 			e.half()
-			e.vote("alice", e.ends(3, "11111"))
-			e.soFar(e.ends(3, "11111"), "alice")
+			vote(e, "alice", e.ends(3, "11111"))
+			soFar(e, e.ends(3, "11111"), "alice")
 		},
 		"a revoked half": func(e *estate) {
 			op := e.half()
 			a := e.ends(3, "11111")
 			e.revokeAt(op)
-			e.soFar(a, "")
-			e.vote("carol", a)
-			e.soFar(e.ends(3, "11111"), "carol")
+			soFar(e, a, "")
+			vote(e, "carol", a)
+			soFar(e, e.ends(3, "11111"), "carol")
 		},
 		"a review from before a revocation at the gate": func(e *estate) {
 			e.mergeApproved(1, estateTF, "x = 1", "x = 2")
 			e.revokeAt(e.ends(3, "11111").Op)
-			e.vote("carol", e.ends(3, "11111"))
-			e.soFar(e.ends(3, "11111"), "carol")
+			vote(e, "carol", e.ends(3, "11111"))
+			soFar(e, e.ends(3, "11111"), "carol")
 		},
 		"a half for other code": func(e *estate) {
 			e.half()
 			e.mergeUnapproved(3, estateTF, "runs reviewed", "runs other")
 			a := e.ends(3, "11111")
-			e.soFar(a, "")
-			e.vote("carol", a)
+			soFar(e, a, "")
+			vote(e, "carol", a)
 			e.ends(3, "11111")
 		},
 		"a half for other effects": func(e *estate) {
 			e.half()
 			e.planner.state["x"] = "7"
-			e.vote("carol", e.ends(3, "71111"))
-			e.soFar(e.ends(3, "71111"), "carol")
+			vote(e, "carol", e.ends(3, "71111"))
+			soFar(e, e.ends(3, "71111"), "carol")
 		},
 		"a review by the author of an included merge": func(e *estate) {
 			e.by("alice", 1, estateTF, "x = 1", "x = 2")
@@ -78,16 +78,16 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 			e.check(e.approvePull("carol", 2))
 			e.changeApprover("pr-2", "carol", "alice")
 			e.merge(2)
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.ends(3, "11111")
 		},
 		"a half that is revoked during the apply": func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.mergeUnapproved(1, rootC, "1", "2")
 			first := e.ends(3, "11111")
-			e.vote("alice", first)
+			vote(e, "alice", first)
 			e.mergeDocs(2)
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.planner.before = func(string) error {
 				e.revokeAt(first.Op)
 				return nil
@@ -96,7 +96,7 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 		},
 		"a failed apply": func(e *estate) {
 			e.half()
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.failRoot("app")
 			e.ends(1, "11111")
 			if gaps := e.audit().Gaps; len(gaps) > 0 {
@@ -130,7 +130,7 @@ func TestAGateApprovesTheMergesInItsPlan(t *testing.T) {
 		e.by("carol", 1, estateTF, "x = 1", "x = 2")
 		e.merge(1)
 		a := e.ends(3, "11111")
-		e.vote("alice", a)
+		vote(e, "alice", a)
 		e.edit(2, estateTF, "y = 1", "y = 2")
 		return a.Op
 	}
@@ -171,7 +171,7 @@ func TestAGateApprovesTheMergesInItsPlan(t *testing.T) {
 			e.merge(1)
 			e.ends(0, "11111")
 			e.mergeUnapproved(2, estateTF, "x = 1", "x = 2")
-			e.vote("alice", e.ends(3, "11111"))
+			vote(e, "alice", e.ends(3, "11111"))
 			e.edit(3, estateTF, "y = 1", "y = 2")
 			e.check(e.approvePull("carol", 3))
 			e.merge(3)
@@ -225,7 +225,7 @@ func TestARevertCancelsAMergeForItsAuthors(t *testing.T) {
 			revoked(e, "y = 1")
 			e.merge(3)
 			e.mergeUnapproved(4, estateTF, "z = 1", "z = 2")
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.opensWith("21211")
 		},
 		"an older approval counts again": func(e *estate) {
@@ -255,7 +255,7 @@ func TestARevertCancelsAMergeForItsAuthors(t *testing.T) {
 			}
 			e.merge(4)
 			a := e.ends(3, "11111")
-			e.vote("alice", a)
+			vote(e, "alice", a)
 			e.changeApprover(a.Op, "alice", "carol")
 			e.ends(3, "11111")
 		},

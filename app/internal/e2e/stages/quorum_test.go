@@ -35,13 +35,13 @@ func runInModes(t *testing.T, settings string, cases map[string]func(e *estate))
 }
 
 // vote approves the first gate that an apply waits at.
-func (e *estate) vote(login string, a *applying.Apply) {
+func vote(e *estate, login string, a *applying.Apply) {
 	e.t.Helper()
 	e.check(e.approveLine(login, applying.LineAt(a, applying.ClosedGates(a)[0])))
 }
 
 // soFar compares the approvers that a note would name at the first gate of a stored apply.
-func (e *estate) soFar(a *applying.Apply, logins string) {
+func soFar(e *estate, a *applying.Apply, logins string) {
 	e.t.Helper()
 	site := e.site()
 	snap, err := site.Ledger.Snapshot(e.t.Context())
@@ -82,7 +82,7 @@ func (e *estate) half() string {
 	e.t.Helper()
 	e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")
 	first := e.ends(3, "11111")
-	e.vote("alice", first)
+	vote(e, "alice", first)
 	e.mergeDocs(2)
 	return first.Op
 }
@@ -98,8 +98,8 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.check(e.approveRoot("carol", "b", a))
 			e.ends(3, "11121")
 			a = e.ends(3, "11121")
-			e.soFar(a, "alice")
-			e.vote("dave", a)
+			soFar(e, a, "alice")
+			vote(e, "dave", a)
 			e.ends(0, "11122")
 			e.audited("alice dave")
 		},
@@ -107,21 +107,21 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.half()
 			e.mergeUnapproved(3, rootB, "1", "2")
 			a := e.ends(3, "11111")
-			e.soFar(a, "")
-			e.vote("carol", a)
-			e.soFar(e.ends(3, "21111"), "carol")
+			soFar(e, a, "")
+			vote(e, "carol", a)
+			soFar(e, e.ends(3, "21111"), "carol")
 			e.audited("alice carol")
 		},
 		"an owner is still needed": func(e *estate) {
 			e.addRules(`"owners": [{"name": "app", "roots": ["app"], "approvers": ["github:dave"]}]`)
 			e.mergeApproved(1, estateTF, "x = 1", "x = 2")
-			e.vote("carol", e.ends(3, "11111"))
-			e.vote("dave", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
+			vote(e, "dave", e.ends(3, "11111"))
 			e.ends(0, "21111")
 		},
 		"a frozen root shows that a half is revoked": func(e *estate) {
 			op := e.half()
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.freeze("app")
 			a := e.ends(3, "11111")
 			for _, want := range []report.CoverStatus{report.Covered, report.Uncovered} {
@@ -143,7 +143,7 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			if a := e.plan(5).Report.Approval; a.Status == report.Approved {
 				e.t.Errorf("with half a quorum below it: %+v", a)
 			}
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.ends(0, "21111")
 			e.merge(5)
 			e.ends(0, "21211")
@@ -153,7 +153,7 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.check(e.approvePull("alice", 5))
 			e.check(e.approvePull("carol", 5))
 			op := e.half()
-			e.vote("carol", e.ends(3, "11111"))
+			vote(e, "carol", e.ends(3, "11111"))
 			e.ends(0, "21111")
 			e.merge(5)
 			e.revokeAt(op)

@@ -30,7 +30,7 @@ func TestProdWaitsForARenamedCheck(t *testing.T) {
 	}
 	runInOrder(t, []string{"root"}, map[string]func(*estate){
 		"and needs no new approval": func(e *estate) {
-			e.allowCommands()
+			allowCommands(e)
 			rename(e)
 			e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
 			e.shipToDev()
@@ -38,7 +38,7 @@ func TestProdWaitsForARenamedCheck(t *testing.T) {
 			e.ends(0, "11122")
 		},
 		"that fails after its root has applied": func(e *estate) {
-			e.allowCommands()
+			allowCommands(e)
 			e.push(file, `"name"`, strings.Replace(check, "true", "false", 1)+`"name"`)
 			e.mergeForBoth(1, "1", "2")
 			e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))

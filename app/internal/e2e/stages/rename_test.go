@@ -14,12 +14,12 @@ import (
 )
 
 // renameB opens a pull request that gives the root b a new name.
-func (e *estate) renameB(number int) {
+func renameB(e *estate, number int) {
 	e.edit(number, configFile, `"b":`, `"bb":`)
 	e.edit(number, "b.component.json", `"root":"b"`, `"root":"bb"`)
 }
 
-func (e *estate) mergeByAlice(number int) {
+func mergeByAlice(e *estate, number int) {
 	e.edit(number, rootB, "1", "2")
 	e.forge.pulls[number].Author.Login = "alice"
 	e.merge(number)
@@ -29,8 +29,8 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
 		"an author cannot approve theirs with the rename": func(e *estate) {
-			e.mergeByAlice(1)
-			e.renameB(2)
+			mergeByAlice(e, 1)
+			renameB(e, 2)
 			if e.approvePull("alice", 2) == nil {
 				e.t.Error("the author approved")
 			}
@@ -39,8 +39,8 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.ends(0, "11121")
 		},
 		"nor with a later pull request": func(e *estate) {
-			e.mergeByAlice(1)
-			e.renameB(2)
+			mergeByAlice(e, 1)
+			renameB(e, 2)
 			e.merge(2)
 			e.mergeApproved(3, rootB, "2", "3")
 			why := e.ends(3, "11111").Report.Message
@@ -50,15 +50,15 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			}
 		},
 		"an approval under the old name is named as the cause": func(e *estate) {
-			e.renameB(2)
+			renameB(e, 2)
 			e.check(e.approvePull("carol", 2))
 			e.mergeApproved(1, rootB, "1", "2")
 			e.merge(2)
 			e.contains(e.ends(3, "11111").Report.Message, "an approval counts only for the name that it showed")
 		},
 		"the audit finds an author's approval": func(e *estate) {
-			e.mergeByAlice(1)
-			e.renameB(2)
+			mergeByAlice(e, 1)
+			renameB(e, 2)
 			e.merge(2)
 			a := e.ends(3, "11111")
 			e.check(e.approveRoot("carol", "", a))
@@ -68,7 +68,7 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 		},
 		"a revocation outweighs an earlier approval of the rename": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
-			e.renameB(2)
+			renameB(e, 2)
 			e.check(e.approvePull("carol", 2))
 			e.merge(2)
 			e.revoke("pr-1")
@@ -80,7 +80,7 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.forge.pulls[1].Author.Login = "alice"
 			e.check(e.approvePull("carol", 1))
 			e.merge(1)
-			e.renameB(2)
+			renameB(e, 2)
 			e.check(e.approvePull("alice", 2))
 			e.merge(2)
 			if e.ends(0, "11121"); len(e.audit().Gaps) > 0 {
@@ -97,7 +97,7 @@ func TestARenameDoesNotFinishAMergeInDev(t *testing.T) {
 		`{"name": "dev", "gate": "dev", "applyOnMerge": true, "components": ["b", "app"], "applyBy": "root"}`)
 	e.mergeForBoth(1, "1", "2")
 	e.applyIn("dev", report.Waiting)
-	e.renameB(2)
+	renameB(e, 2)
 	e.merge(2)
 	e.applyIn("dev", report.Waiting)
 	e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
@@ -113,7 +113,7 @@ func (d withCommands) Runtime(stage.CredentialKind) kinds.Runtime {
 	return kinds.Runtime{Sandbox: d.sandbox}
 }
 
-func (e *estate) allowCommands() {
+func allowCommands(e *estate) {
 	sandbox, err := exec.DetectWall(e.t.Context(), "none")
 	e.check(err)
 	e.Drivers = withCommands{e.Drivers, sandbox}

@@ -62,7 +62,7 @@ func (e *estate) approvedReplacement() *repairing.Result {
 	return r
 }
 
-func (e *estate) storeRepair(r record.Repair) {
+func storeRepair(e *estate, r record.Repair) {
 	e.check(repository.Pushed(e.site().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return repository.RepairFiles(snap, "", r)
 	})))
@@ -109,7 +109,7 @@ func TestReplacements(t *testing.T) {
 			e.approvedReplacement()
 			r := e.repairs(record.RepairDone, 1).Repair
 			r.By = "github:alice"
-			e.storeRepair(r)
+			storeRepair(e, r)
 			if gaps := e.audit().Gaps; len(gaps) != 1 || gaps[0].Code != string(gate.CodeAuthor) {
 				e.t.Errorf("%+v", gaps)
 			}
@@ -157,7 +157,7 @@ func TestReplacements(t *testing.T) {
 				return err
 			}
 			e.repairs(record.RepairDone, 1)
-			e.storeRepair(r) // as a kill would leave it
+			storeRepair(e, r) // as a kill would leave it
 			e.contains(e.repairs(record.RepairFailed, 1).Problem, "interrupted")
 		},
 		"it expires": func(e *estate) {

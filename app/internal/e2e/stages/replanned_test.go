@@ -45,7 +45,7 @@ func (p tokenPlanner) Apply(ctx context.Context, plan engine.Planned, _ engine.S
 
 func (e *estate) writes(written func(string) string) { e.Drivers = tokenPlanner{e.planner, written} }
 
-func (e *estate) approveRound(a *applying.Apply) {
+func approveRound(e *estate, a *applying.Apply) {
 	e.t.Helper()
 	round := a.Report.Rounds[len(a.Report.Rounds)-1]
 	if round.Status != report.WaveWaiting || round.Round < 2 {
@@ -67,7 +67,7 @@ func TestPlansWithTheApplyCredentials(t *testing.T) {
 			e.writes(other)
 			e.mergeApproved(1, rootB, "= 1", "= 2")
 			e.has(3, "1,1,")
-			e.approveRound(e.has(3, "1,1,"))
+			approveRound(e, e.has(3, "1,1,"))
 			e.has(0, "2w,1,")
 		},
 		"each root of a chain needs one round, on a server": func(e *estate) {
@@ -77,7 +77,7 @@ func TestPlansWithTheApplyCredentials(t *testing.T) {
 			e.mergeApproved(1, rootB, "= 1", "= 2")
 			for _, state := range []string{"1,1,", "2w,1,"} {
 				e.earlier = e.has(3, state)
-				e.approveRound(e.earlier)
+				approveRound(e, e.earlier)
 			}
 			e.planner.state["b"] = "2" // so that it has nothing to apply
 			e.has(0, "2,2w,")
@@ -85,7 +85,7 @@ func TestPlansWithTheApplyCredentials(t *testing.T) {
 		"a round does not cover a third plan": func(e *estate) {
 			e.writes(other)
 			e.mergeApproved(1, rootB, "= 1", "= 2")
-			e.approveRound(e.has(3, "1,1,"))
+			approveRound(e, e.has(3, "1,1,"))
 			suffix := ""
 			e.writes(func(value string) string { suffix += "w"; return value + suffix })
 			e.has(1, "1,1,")

@@ -53,7 +53,7 @@ func (e *estate) refused(number int, want string) {
 	}
 }
 
-func (e *estate) noStateChanges(number int) {
+func noStateChanges(e *estate, number int) {
 	e.t.Helper()
 	if r := e.plan(number).Report; r.Status != report.Planned || len(r.StateChanges) > 0 {
 		e.t.Errorf("%s %s %q", r.Status, r.Message, r.StateChanges)
@@ -232,7 +232,7 @@ var ruleHistories = map[string]func(*estate){
 	},
 	"a root that becomes a module is not destroyed": func(e *estate) {
 		e.write(1, "roots/c/b.tf", `module "b" { source = "../b" }`)
-		e.noStateChanges(1)
+		noStateChanges(e, 1)
 		e.approveAndMerge(1)
 		e.has(0, "1,1,")
 		e.write(2, rootB, "resource a b {}\n# b = 1\n")
@@ -252,7 +252,7 @@ var ruleHistories = map[string]func(*estate){
 		e.edit(3, configFile, "old/{name}", "old/{app}")
 		e.contains(e.stateChanges(3), older)
 		e.has(0, "1,1,1")
-		e.noStateChanges(3)
+		noStateChanges(e, 3)
 	},
 	"a new item or var file of an older directory is a new root": func(e *estate) {
 		e.write(1, "old/main.tf", rootWith("n", 1))
@@ -260,10 +260,10 @@ var ruleHistories = map[string]func(*estate){
 		e.write(2, configFile, configWith(`"rules": [{"dir": "old", "each": {"w": {"file": "w.json"}}, "workspace": "{w}"}, `+ruleOfRoots+`]`), "w.json", `["eu"]`)
 		e.merge(2)
 		e.write(3, "w.json", `["eu", "us"]`)
-		e.noStateChanges(3)
+		noStateChanges(e, 3)
 		e.write(4, "old/qa.tfvars", "v = 1")
 		e.edit(4, configFile, `"rules"`, `"plainRoots": true, "roots": {"qa": {"dir": "old", "workspace": "qa", "varFiles": ["qa.tfvars"]}}, "rules"`)
-		e.noStateChanges(4)
+		noStateChanges(e, 4)
 	},
 	"a guess stops neither a root with resources nor a newer one": func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}", "guess": ["workspace"]}]`), rootB, rootWith("b", 2))

@@ -17,7 +17,7 @@ import (
 
 const onlyAlice = `, "approvers": ["github:alice"]`
 
-func (e *estate) mayApprove(login string, want bool) {
+func mayApprove(e *estate, login string, want bool) {
 	e.t.Helper()
 	number := 50 + len(e.forge.pulls)
 	e.edit(number, rootB, "# b", "# b\n# b")
@@ -26,7 +26,7 @@ func (e *estate) mayApprove(login string, want bool) {
 	}
 }
 
-func (e *estate) waiveRules(login string, number int) (err error) {
+func waiveRules(e *estate, login string, number int) (err error) {
 	p := e.plan(number)
 	for _, o := range p.Set.Side().Objections(project.RulesMember) {
 		in := approving.HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: gate.Approval{Act: gate.Act{By: "github:" + login}, Waives: o.ID(project.RulesMember)}}
@@ -76,12 +76,12 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.ends(0, "11111")
 			e.mergeDocs(2)
 			e.ends(0, "11111")
-			e.mayApprove("alice", false)
-			e.mayApprove("carol", false)
+			mayApprove(e, "alice", false)
+			mayApprove(e, "carol", false)
 			e.edit(4, rootB, "1", "2")
 			e.contains(strings.Join(e.plan(4).Report.Warnings, "\n"), "no one can approve in env prod")
 			e.mergeUnapproved(3, workspaceFile, "github:carol", "github:alice")
-			e.mayApprove("alice", true)
+			mayApprove(e, "alice", true)
 		},
 		"the review rule holds too": func(e *estate) {
 			e.mergeUnapproved(1, workspaceFile, `"requireReview": true`, `"requireReview": false`)
@@ -96,7 +96,7 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.freeze("c")
 			e.mergeApproved(1, rootC, "1", "2")
 			e.mergeApproved(2, workspaceFile, "github:alice", "github:carol")
-			e.mayApprove("alice", false)
+			mayApprove(e, "alice", false)
 			e.edit(3, rootB, "1", "2")
 			e.check(e.approvePull("carol", 3))
 			e.merge(3)
@@ -107,12 +107,12 @@ func TestChangingWhoApproves(t *testing.T) {
 		"an administrator waives their own change": func(e *estate) {
 			e.edit(1, workspaceFile, "github:alice", "github:carol")
 			e.forge.pulls[1].Author.Login = "root"
-			if e.waiveRules("carol", 1) == nil {
+			if waiveRules(e, "carol", 1) == nil {
 				e.t.Error("a writer waived it")
 			}
-			e.check(e.waiveRules("root", 1))
+			e.check(waiveRules(e, "root", 1))
 			e.merge(1)
-			e.mayApprove("carol", true)
+			mayApprove(e, "carol", true)
 			e.ends(0, "11111")
 			if applies := e.audit().Applies; len(applies[len(applies)-1].Waivers) != 1 {
 				e.t.Errorf("the audit has %+v", applies)

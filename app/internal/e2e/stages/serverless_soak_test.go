@@ -27,13 +27,13 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.apply("221")
 		},
 		"by the note": func(e *estate) {
-			r := e.planJob("x = 1", "x = 2")
+			r := planJob(e, "x = 1", "x = 2")
 			_, err := e.tryApprove(r.Op, r.Digest, approving.HandApproval{})
 			e.check(err)
 			e.counts("211")
 		},
 		"a local report of a later head is not what was approved": func(e *estate) {
-			r := e.planJob("x = 1", "x = 2")
+			r := planJob(e, "x = 1", "x = 2")
 			e.edit(1, estateTF, "reviewed", "unreviewed")
 			later := e.plan(1).Set
 			_, err := e.tryApprove(r.Op, r.Digest, approving.HandApproval{Approval: gate.Approval{Head: r.Head}, Document: later.Document, Shown: later.Shown()})
@@ -41,7 +41,7 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.lost("111", "changed in the pull request after the approval")
 		},
 		"the environment's vars changed since": func(e *estate) {
-			r := e.planJob("x = 1", "x = 2")
+			r := planJob(e, "x = 1", "x = 2")
 			_, err := e.tryApprove(r.Op, r.Digest, approving.HandApproval{})
 			e.check(err)
 			e.edit(2, "chant.workspace.json", `"applyOnMerge"`, `"vars": {"command": "unreviewed"}, "applyOnMerge"`)

@@ -28,7 +28,7 @@ func (e *estate) comment(login, body string) *forges.Comment {
 }
 
 // planJob pushes to pull request 1 and writes its note.
-func (e *estate) planJob(from, to string) report.Report {
+func planJob(e *estate, from, to string) report.Report {
 	e.edit(1, estateTF, from, to)
 	p := e.plan(1)
 	shown, err := recording.PlansShown(e.t.Context(), e.site(), 1, p)
@@ -48,15 +48,15 @@ func TestJobsReadComments(t *testing.T) {
 	t.Parallel()
 	runEstates(t, map[string]func(*estate){
 		"an approval binds the head that was shown": func(e *estate) {
-			e.comment("alice", commentLine(e.planJob("x = 1", "x = 2")))
-			e.planJob("reviewed", "unreviewed")
+			e.comment("alice", commentLine(planJob(e, "x = 1", "x = 2")))
+			planJob(e, "reviewed", "unreviewed")
 			e.contains(e.merge(1).Uncovered["app"].Reason, "changed in the pull request after the approval")
 			e.comment("alice", commentLine(e.apply("111").Report))
 			e.apply("211")
 		},
 		"a revocation counts once": func(e *estate) {
-			e.planJob("x = 1", "x = 2")
-			e.comment("alice", commentLine(e.planJob("reviewed", "improved")))
+			planJob(e, "x = 1", "x = 2")
+			e.comment("alice", commentLine(planJob(e, "reviewed", "improved")))
 			e.contains(e.merge(1).Approval.Status, "approved")
 			e.comment("carol", "chant revoke")
 			r := e.apply("111").Report
@@ -65,7 +65,7 @@ func TestJobsReadComments(t *testing.T) {
 			e.apply("211")
 		},
 		"the server's rules hold": func(e *estate) {
-			line := commentLine(e.planJob("x = 1", "x = 2"))
+			line := commentLine(planJob(e, "x = 1", "x = 2"))
 			e.comment("mallory", line)
 			e.comment("alice", "LGTM, "+line)
 			e.comment("alice", "chant revoke pr-1 pr-aply")

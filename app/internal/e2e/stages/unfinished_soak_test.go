@@ -28,7 +28,7 @@ func TestTheAuditListsFailedReleasesAndRepairs(t *testing.T) {
 		last := audit.Unfinished[len(audit.Unfinished)-1]
 		c.contains(last.Changed.String(), "may have changed b, c (2 updated); approved by github:alice")
 		c.contains(fmt.Sprintf("%+v", last.Approvals), "Approver:github:alice")
-		c.rewriteLedger(gate.Path("", waits.Op), "\n")
+		rewriteLedger(c.estate, gate.Path("", waits.Op), "\n")
 		if gaps := c.audit().Gaps; len(gaps) == 0 {
 			t.Errorf("without the approval: %+v", gaps)
 		}

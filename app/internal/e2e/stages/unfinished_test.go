@@ -30,14 +30,14 @@ func (refusedPlanner) Apply(context.Context, engine.Planned, engine.Sink) (engin
 }
 
 // rewriteLedger replaces a file, as someone who can push to the ledger could.
-func (e *estate) rewriteLedger(path, content string) {
+func rewriteLedger(e *estate, path, content string) {
 	gittest.Write(e.t, e.remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{path: []byte(content)}})
 	_, err := e.site().Snapshot(e.t.Context())
 	e.check(err)
 }
 
 // hasUnfinished requires an audit without gaps, whose only unfinished run alice has approved.
-func (e *estate) hasUnfinished(audit auditing.Report, changes string) {
+func hasUnfinished(e *estate, audit auditing.Report, changes string) {
 	e.t.Helper()
 	if len(audit.Gaps) > 0 || len(audit.Unfinished) != 1 {
 		e.t.Fatalf("gaps %+v, unfinished %+v", audit.Gaps, audit.Unfinished)
@@ -56,7 +56,7 @@ func TestTheAuditListsUnfinishedRuns(t *testing.T) {
 		e.approved(1, "z = 1", "z = 2")
 		e.merge(1)
 		e.contains(applying.Changed(e.apply("211")).String(), half+"; approved by github:alice")
-		e.hasUnfinished(e.audit(), half)
+		hasUnfinished(e, e.audit(), half)
 	}
 	for name, play := range map[string]func(*estate){
 		"a failed run stays listed after a later one": func(e *estate) {
@@ -66,23 +66,23 @@ func TestTheAuditListsUnfinishedRuns(t *testing.T) {
 			e.merge(2)
 			e.apply("322")
 			audit := e.audit()
-			e.hasUnfinished(audit, half)
+			hasUnfinished(e, audit, half)
 			e.contains(audit.Applies[len(audit.Applies)-1].Changed.Describe(), "changed app (3 updated)")
 		},
 		"a revocation after the run is no gap": func(e *estate) {
 			failHalfway(e)
 			e.revoke("pr-1")
-			e.hasUnfinished(e.audit(), half)
+			hasUnfinished(e, e.audit(), half)
 		},
 		"a missing approval is a gap": func(e *estate) {
 			failHalfway(e)
-			e.rewriteLedger(gate.Path("", "pr-1"), "\n")
+			rewriteLedger(e, gate.Path("", "pr-1"), "\n")
 			e.contains(fmt.Sprint(e.audit().Gaps), "app is not covered in the run of")
 		},
 		"an approved update does not cover a destroy": func(e *estate) {
 			failHalfway(e)
 			path := e.git("ls-tree", "-r", "--name-only", ledger.Branch, "_changes")
-			e.rewriteLedger(path, strings.Replace(e.git("show", ledger.Branch+":"+path), `"update"`, `"delete"`, 1))
+			rewriteLedger(e, path, strings.Replace(e.git("show", ledger.Branch+":"+path), `"update"`, `"delete"`, 1))
 			e.contains(fmt.Sprint(e.audit().Gaps), "no approved plan has the change delete a.x")
 		},
 		"a run without an end may have changed something": func(e *estate) {
@@ -93,7 +93,7 @@ func TestTheAuditListsUnfinishedRuns(t *testing.T) {
 				return nil
 			}
 			e.ends(0, "11121")
-			e.hasUnfinished(during, "may have changed b (1 updated)")
+			hasUnfinished(e, during, "may have changed b (1 updated)")
 			if left := e.audit().Unfinished; len(left) > 0 {
 				e.t.Errorf("after its end: %+v", left)
 			}
