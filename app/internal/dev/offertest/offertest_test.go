@@ -11,7 +11,7 @@ import (
 
 func TestEveryKindOfGateHasACase(t *testing.T) {
 	t.Parallel()
-	source, err := os.ReadFile("../../rules/gates/kind.go")
+	source, err := os.ReadFile("../../../../engine/applygates/kind.go")
 	if err != nil {
 		t.Fatal(err)
 	}
