@@ -186,7 +186,7 @@ func (e *estate) withoutForge() *repository.Site {
 
 func TestEveryKindOfGateHasARow(t *testing.T) {
 	t.Parallel()
-	source, err := os.ReadFile("../../rules/gates/kind.go")
+	source, err := os.ReadFile("../../../../engine/applygates/kind.go")
 	kinds := regexp.MustCompile(`Kind = "(.+?)"`).FindAllSubmatch(source, -1)
 	if len(kinds) == 0 {
 		t.Fatalf("found no kinds: %v", err)

@@ -60,7 +60,7 @@ func TestOneFunctionAsksGates(t *testing.T) {
 	t.Parallel()
 	var callers []string
 	eachSelector(t, func(at token.Position, of, name string) {
-		if of == "gating" && name == "Ask" || name == "Answer" {
+		if of == "guards" && name == "AskGate" || name == "Answer" {
 			callers = append(callers, at.Filename)
 		}
 	})

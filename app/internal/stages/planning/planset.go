@@ -49,6 +49,8 @@ type PlanSet struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// StateChanges repeats the Warnings about states that are destroyed, left behind or unexpectedly empty.
 	StateChanges []string `json:"stateChanges,omitempty"`
+	// Trees is the directory of the checkouts in a run that an earlier release stored. It is kept, but not used.
+	Trees string `json:"trees,omitempty"`
 
 	started time.Time // when another worker began the earliest part of this plan
 	origin  *guards.Origin
