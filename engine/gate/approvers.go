@@ -12,17 +12,17 @@ type Approvers struct {
 	Env    project.Env
 	Review *ReviewRule // nil if the review rule is off
 	Forge  *Forge      // nil without a forge: permissions are not checked, and teams have no members
-	// CheckReviews makes an approval that a review gave depend on that review.
+	// CheckReviews makes an approval that was given by a review count only while that review is valid.
 	CheckReviews bool
 }
 
-// Forge is what was read from the forge. Anything missing counts against an approval.
+// Forge is what the caller read from the forge about approvers. Anything missing counts against an approval.
 type Forge struct {
 	// Host, Repo and Placeholder, such as github:<you>, are for messages.
 	Host, Repo, Placeholder string
-	// Accounts are by principal. A principal of another forge has none.
+	// Accounts is keyed by principal, such as github:alice. A principal of another forge has no entry.
 	Accounts map[string]Account
-	// Names has the present principal of each account that an approval has an ID of. It is "" for a deleted one.
+	// Names maps the account ID in each approval to the account's current principal, or to "" if it was deleted.
 	Names map[int64]string
 	// Reviews are the IDs of the pull request's valid approving reviews.
 	Reviews []string
@@ -47,7 +47,8 @@ func (a Approvers) Lists() [][]string {
 	return slices.DeleteFunc(append([][]string{a.Env.Approvers}, a.Env.AlsoApprovers...), func(list []string) bool { return list == nil })
 }
 
-// Common returns the environment's approvers to show. It is empty if anyone may approve, or in a Deadlock.
+// Common returns the approvers to name in messages: those whom no other list excludes. It is empty if anyone may
+// approve, or if nobody can; see Deadlock.
 func (a Approvers) Common() []string {
 	if a.Deadlock() != "" {
 		return nil
@@ -55,7 +56,7 @@ func (a Approvers) Common() []string {
 	return a.narrowed(a.Env.Approvers)
 }
 
-// Deadlock says what to do if too few people are on all lists for a quorum, and is otherwise "".
+// Deadlock returns advice if too few users are on every approver list to reach the quorum, and otherwise "".
 func (a Approvers) Deadlock() string {
 	tooFew := func(list []string) bool {
 		left := a.narrowed(list)
@@ -73,7 +74,7 @@ func (a Approvers) narrowed(list []string) []string {
 	left := slices.Clone(list)
 	for _, other := range a.Lists() {
 		if hasTeam(other) {
-			continue // anyone may be a member
+			continue // anyone may be in that team
 		}
 		left = slices.DeleteFunc(left, func(who string) bool { return !hasTeam([]string{who}) && !slices.Contains(other, who) })
 	}
@@ -102,7 +103,8 @@ func (a Approvers) nameNow(r Record) string {
 	return r.ResolvedBy
 }
 
-// check takes an account's present name, and the one under which it approved. Lists may still have that one.
+// check takes an account's current name and the name under which it approved, because the approver lists may still have
+// the old one.
 func (a Approvers) check(principal, former string) Reason {
 	var account Account
 	if f := a.Forge; f != nil {
@@ -148,7 +150,7 @@ func (a Approvers) checkRecord(r Record) Reason {
 
 const reviewNotePrefix = "approving review "
 
-// ReviewNote returns the note of an approval that a review gave.
+// ReviewNote returns the Record.Note that links an approval to the forge review that gave it.
 func ReviewNote(id string) string { return reviewNotePrefix + id }
 
 // Review returns the pull request and the ID of the review that gave an approval, if one did.

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkClaim returns why the name on an approval or a waiver is not believed. Anyone who can push can write a name on
-// the ledger, so a server needs the forge's confirmation or a listed key.
+// checkClaim returns why the name on an approval or a waiver cannot be trusted. Anyone who can push can write any name
+// to the ledger, so a server needs the forge's confirmation or a signature by a listed key.
 func (q Query) checkClaim(r Record, key string, f Facts) Reason {
 	switch {
 	case len(q.Rule.Central) > 0:
@@ -23,7 +23,7 @@ func (q Query) checkClaim(r Record, key string, f Facts) Reason {
 	return CheckSigner(q.Rule, r.ResolvedBy, key)
 }
 
-// checkCentral is checkClaim under the server's rules, which list their own keys.
+// checkCentral is checkClaim for a gate under central rules, which list their own signing keys.
 func (q Query) checkCentral(r Record, key string, f Facts) Reason {
 	rules := q.Rule.Central
 	who := canonical(r.ResolvedBy)
@@ -46,7 +46,8 @@ func (q Query) checkCentral(r Record, key string, f Facts) Reason {
 	return Reason{}
 }
 
-// withCentralAdvice replaces the advice to map an address in the declaration, if a server's rule ignores that.
+// withCentralAdvice replaces the advice to map an unknown author in the repository's own files, because a central rule
+// that requires reviews ignores such a mapping.
 func (q Query) withCentralAdvice(reason Reason) Reason {
 	i := slices.IndexFunc(q.Rule.Central, func(c project.CentralRule) bool { return c.RequireReview })
 	if i < 0 || reason.Code != CodeUnknownAuthor {
@@ -56,8 +57,10 @@ func (q Query) withCentralAdvice(reason Reason) Reason {
 		"link the address to its account, or ask %s to map it", strings.Join(reason.Names, ", "), q.Rule.Central[i].Contact).about(reason.Names...)
 }
 
-// trustsFingerprints reports whether those in an approval can be used. No signature covers them.
+// trustsFingerprints reports whether Record.Fingerprints can be believed. No signature covers that field, so it is
+// ignored wherever a signature can make the approval count.
 func (q Query) trustsFingerprints(r Record, f Facts) bool {
-	countsByKey := r.Signature() != "" && (f.Confirmed != nil || len(q.Rule.Central) > 0)
+	checksNames := f.Confirmed != nil || len(q.Rule.Central) > 0
+	countsByKey := r.Signature() != "" && checksNames
 	return !q.Rule.Signed() && !countsByKey
 }

@@ -51,10 +51,10 @@ func TestASignatureDoesNotVouchForFingerprints(t *testing.T) {
 	q.Rule = project.Env{Central: []project.CentralRule{{Name: "keys"}}}.Rule(nil, gt)
 	f.Owners.NeedsOf = func(Record) []Need { return nil }
 	line, need := Record{Fingerprints: "other-plan"}, Need{Fingerprint: "other-plan"}
-	if !q.saw(f, line, need, nil) {
+	if !q.givenForNeed(f, line, need, nil) {
 		t.Error("the server's seal covers them")
 	}
-	if q.saw(f, line.WithSignature("", "a"), need, nil) {
+	if q.givenForNeed(f, line.WithSignature("", "a"), need, nil) {
 		t.Error("anyone could have added them to a signed approval")
 	}
 }

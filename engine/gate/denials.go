@@ -13,13 +13,14 @@ func (n Need) objection() terraform.Objection {
 	return terraform.Objection{Rule: n.Rule, Message: n.Message, Change: !n.Denied}
 }
 
-// Lapsed reports whether a need is a policy's denial that a fresh plan does not have.
+// Lapsed reports whether the need is for a policy denial that the fresh plan no longer has.
 func (n Need) Lapsed(fresh cover.Side) bool {
 	same := func(o terraform.Objection) bool { return o.Rule == n.Rule && o.Message == n.Message }
 	return n.objection().ByPolicy() && !slices.ContainsFunc(fresh.Objections(n.Member), same)
 }
 
-// ForMerge splits what the gate of a pull request lacks into [cover.Merge.Lacks] and [cover.Merge.Unwaived].
+// ForMerge converts the unmet needs of a pull request's gate to the values of [cover.Merge.Lacks] and
+// [cover.Merge.Unwaived].
 func (v Verdict) ForMerge() (lacks, unwaived map[string]string) {
 	lacks = map[string]string{}
 	unwaived = map[string]string{}
@@ -33,8 +34,8 @@ func (v Verdict) ForMerge() (lacks, unwaived map[string]string) {
 	return lacks, unwaived
 }
 
-// lackedByPull says why a pull request's approval does not count. It asks for nothing, because the gate after
-// the merge may have that waiver or owner already.
+// lackedByPull says why a pull request's approval does not count. It suggests no action, because the gate after the
+// merge may already have that waiver or owner.
 func (n Need) lackedByPull() string {
 	switch {
 	case n.Denied:

@@ -9,31 +9,30 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Query is one question to a gate: does an approval of this plan stand?
+// Query asks whether a gate has a valid approval of one plan.
 type Query struct {
 	Op, Gate, Env string
 	Digest        digest.Digest
 	Now           time.Time
 
-	// AnyPlan asks a gate that binds no plan: the newest approval opens it. With
-	// a zero Digest and no AnyPlan nothing opens the gate, so that a digest left
-	// out by mistake is no approval.
+	// AnyPlan, with a zero Digest, lets an approval of any plan open the gate. Without it a zero Digest matches nothing, so
+	// that a forgotten digest cannot open a gate.
 	AnyPlan bool
-	// OnlyEnv: this op and gate can belong to Env alone, so a resolution that
-	// names no environment counts too.
+	// OnlyEnv says that this op and gate exist only in Env, so an approval that names no environment counts too.
 	OnlyEnv bool
-	// Refuse are settings that bind this gate and this version does not enforce;
-	// while there is one, nothing opens the gate.
+	// Refuse names the settings of this gate that this version of chant cannot enforce. While there is one, the gate stays
+	// closed.
 	Refuse []string
 	// Rule has the quorum and says whether approvals must be signed.
 	Rule project.ApprovalRule
-	// Exclude is a caller's extra rule: it returns why an approval does not count, or "".
-	// chant's own rules are in Facts.
+	// Exclude is the caller's own check. It returns why an approval does not count, or "". It may be nil.
 	Exclude func(Record) string
 	Related Related
 
-	merges, deployed []cover.Included // of the review rule
-	byMember         bool             // their authors do not close the gate; see ReviewRule.Carried
+	merges   []cover.Included // ReviewRule.Merges
+	deployed []cover.Included // ReviewRule.Unreviewed
+	// byMember lets the gate open although the approvers wrote some of those merges; see ReviewRule.Carried.
+	byMember bool
 }
 
 // Refusal is an approval of the plan asked about that was not counted.
@@ -41,40 +40,38 @@ type Refusal struct {
 	Reason string // for people
 }
 
-// Decision is a gate's answer and the facts it rests on.
+// Decision is a gate's answer when only digests are compared. [Verdict] is the full answer.
 type Decision struct {
 	Satisfied  bool
 	ApprovedBy []string // the newest counting approver of the digest, or all of a quorum
 	Record     *Record  // the approval that satisfies
-	// Mismatch is the newest counting approval of another plan, or of none; set
-	// only when the gate is not satisfied.
+	// Mismatch is the newest valid approval that names another plan, or no plan. It is set only if the gate is not
+	// satisfied.
 	Mismatch *Record
-	// Standing is the newest pending fact, expired or not.
+	// Standing is the newest pending record or revocation, even if it has expired.
 	Standing *Record
-	// NeedsPending: no pending fact stands for this plan, so one is to be
-	// recorded before anyone waits.
+	// NeedsPending reports that no current pending record names this plan. The caller must write one before it waits.
 	NeedsPending bool
-	// Refusals are approvals of this plan that stand and were not counted.
+	// Refusals are the approvals of this plan that are not void, but failed a check.
 	Refusals []Refusal
-	// Unenforced names the settings and blocks that keep the gate shut whatever
-	// is approved.
+	// Unenforced names the settings that this version cannot enforce. They keep the gate closed whatever is approved.
 	Unenforced []string
 }
 
-// Evaluate is Decide for the digest alone, with no rule about approvers but q.Exclude.
+// Evaluate is Decide with only the digest compared, and no check of approvers except q.Exclude.
 func Evaluate(lines []Record, q Query) Decision { return Decide(q, Facts{Lines: lines}).ByDigest }
 
-// undecided returns the decision before any approval is weighed.
+// undecided returns the decision for a gate without approvals.
 func (q Query) undecided(lines []Record) Decision {
 	d := Decision{Unenforced: append([]string(nil), q.Refuse...)}
-	if standing, _ := standingFact(lines, q.Op, q.Gate, q.Env); standing >= 0 {
+	if standing, _ := lastVoiding(lines, q.Op, q.Gate, q.Env); standing >= 0 {
 		d.Standing = &lines[standing]
 	}
 	foreignBlock := d.Standing != nil && !d.Standing.Approval.IsNull()
 	if foreignBlock {
 		d.Unenforced = append(d.Unenforced, "approval (quorum or policy) of the gate's pending record")
 	}
-	// A new record would replace the block, and the next run would no longer see it.
+	// A new pending record would hide the unenforced block from the next run.
 	d.NeedsPending = !foreignBlock && !waitsFor(d.Standing, q)
 	return d
 }
@@ -82,10 +79,11 @@ func (q Query) undecided(lines []Record) Decision {
 // approvals yields the gate's approvals, newest first, each with what voided it, if anything.
 func (q Query) approvals(lines []Record) iter.Seq2[*Record, Reason] {
 	return func(yield func(*Record, Reason) bool) {
-		standing, since := standingFact(lines, q.Op, q.Gate, q.Env)
+		standing, since := lastVoiding(lines, q.Op, q.Gate, q.Env)
 		void := reasonf(CodeSuperseded, "a run started to wait at the gate after this approval")
 		for i := len(lines) - 1; i >= 0; i-- {
-			r, reason := &lines[i], Reason{}
+			r := &lines[i]
+			var reason Reason
 			if r.revokes(q.Op, q.Gate, q.Env) {
 				void = reasonf(CodeRevoked, "the approval was revoked by %s", r.RevokedBy).about(r.RevokedBy)
 			}
@@ -99,40 +97,50 @@ func (q Query) approvals(lines []Record) iter.Seq2[*Record, Reason] {
 	}
 }
 
-// weigh adds one approval to the decision. They come newest first, so the first of each kind wins.
+// weigh updates the decision with one approval. Approvals come newest first, so the first match or mismatch is kept.
 func (q Query) weigh(r *Record, refusal string, d *Decision) {
 	switch same := q.matches(*r); {
 	case same && refusal != "":
 		d.Refusals = append(d.Refusals, Refusal{Reason: refusal})
 	case same && len(d.Unenforced) == 0 && d.Record == nil:
-		d.Satisfied, d.Record, d.ApprovedBy = true, r, []string{r.ResolvedBy}
-		d.Mismatch, d.NeedsPending = nil, false
-	case !same && refusal == "" && d.Mismatch == nil && !d.Satisfied:
+		d.Satisfied = true
+		d.Record = r
+		d.ApprovedBy = []string{r.ResolvedBy}
+		d.Mismatch = nil
+		d.NeedsPending = false
+	case same, refusal != "":
+	case d.Mismatch == nil && !d.Satisfied:
 		d.Mismatch = r
 	}
 }
 
 // matches reports whether an approval is for the query's digest.
 func (q Query) matches(r Record) bool {
-	return q.AnyPlan && q.Digest.IsZero() || !q.Digest.IsZero() && digest.Same(r.PlanDigest, q.Digest)
+	if q.Digest.IsZero() {
+		return q.AnyPlan
+	}
+	return digest.Same(r.PlanDigest, q.Digest)
 }
 
-// concerns keeps the resolutions of this gate and environment.
+// concerns reports whether an approval is for the query's gate and environment.
 func (q Query) concerns(r Record) bool {
 	if r.Op != q.Op || r.Gate != q.Gate {
 		return false
 	}
-	return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv
+	if r.Environment == q.Env {
+		return true
+	}
+	return r.Environment == "" && q.OnlyEnv
 }
 
-// standingFact is the index of the last fact of the gate that voids approvals,
-// -1 when there is none, and the newest stamp of any of them. File order and
-// stamps agree when every writer follows Stamp; where they do not, both must be
-// passed. A fact that names no environment voids in every one.
-func standingFact(lines []Record, op, gate, env string) (int, time.Time) {
-	standing, since := -1, time.Time{}
+// lastVoiding returns the index of the gate's last pending record or revocation, or -1, and the newest timestamp among
+// all of them. An approval must come after both, because file order and timestamps can disagree if a writer did not use
+// Stamp.
+func lastVoiding(lines []Record, op, gate, env string) (int, time.Time) {
+	standing := -1
+	var since time.Time
 	for i, r := range lines {
-		if r.IsResolution() || r.Op != op || r.Gate != gate || r.Environment != "" && r.Environment != env {
+		if !r.voids(op, gate, env) {
 			continue
 		}
 		standing = i
@@ -148,24 +156,26 @@ func stampedSince(r Record, since time.Time) bool {
 	return ok && !t.Before(since)
 }
 
-// waitsFor reports that the standing fact already says that this plan waits.
+// waitsFor reports whether standing is an unexpired pending record for the query's plan.
 func waitsFor(standing *Record, q Query) bool {
-	if standing == nil || standing.Kind != KindPending || standing.OtherDigest != "" || !digest.Same(standing.PlanDigest, q.Digest) {
+	if standing == nil || standing.Kind != KindPending {
+		return false
+	}
+	if standing.OtherDigest != "" || !digest.Same(standing.PlanDigest, q.Digest) {
 		return false
 	}
 	expires, ok := parseTime(standing.ExpiresAt)
 	return ok && expires.After(q.Now)
 }
 
-// Waiting is the pending facts that stand unexpired with no approval of their
-// plan, in file order, for `chant gates`.
+// Waiting returns the current pending records that have not expired and whose plan lacks approval, in file order.
 func Waiting(lines []Record, now time.Time) []Record {
 	var out []Record
 	for i, r := range lines {
 		if r.Kind != KindPending {
 			continue
 		}
-		standing, _ := standingFact(lines, r.Op, r.Gate, r.Environment)
+		standing, _ := lastVoiding(lines, r.Op, r.Gate, r.Environment)
 		q := Query{Op: r.Op, Gate: r.Gate, Env: r.Environment, Digest: r.PlanDigest, Now: now, AnyPlan: true, OnlyEnv: true}
 		q.Rule.MinApprovals = r.MinApprovals
 		q.Exclude = func(approval Record) string {
@@ -181,22 +191,27 @@ func Waiting(lines []Record, now time.Time) []Record {
 	return out
 }
 
-// revokes reports that a line takes back the approvals of the gate in this
-// environment.
+// voids reports whether the line cancels the earlier approvals of a gate in env. A line that names no environment
+// cancels them in every one.
+func (r Record) voids(op, gate, env string) bool {
+	if r.IsResolution() || r.Op != op || r.Gate != gate {
+		return false
+	}
+	return r.Environment == "" || r.Environment == env
+}
+
+// revokes reports whether the line is a revocation of a gate's approvals in env.
 func (r Record) revokes(op, gate, env string) bool {
-	return !r.IsResolution() && r.RevokedBy != "" && r.Op == op && r.Gate == gate && (r.Environment == "" || r.Environment == env)
+	return r.RevokedBy != "" && r.voids(op, gate, env)
 }
 
 // clockOffset is how far apart two machines' clocks may be.
 const clockOffset = time.Hour
 
-// RevokedSince is the newest revocation of the gate in this environment that may
-// have been made after an act at a time of the forge's, nil when there is none:
-// an approval made before it is not recorded. Times of the forge's are compared
-// where the revocation has one, so that no offset of the writers' clocks counts.
-// One without was made on some machine's command line, whose stamp may lie that
-// offset in the past. A revocation whose time can't be read is newer than
-// anything; a zero act is older than any.
+// RevokedSince returns the newest revocation of a gate in env that may be later than act, or nil. act is the forge's
+// time of a comment or review, which must not be recorded as an approval if a revocation follows it.
+//
+// A revocation with an unreadable time counts as later than any act, and a zero act as earlier than any revocation.
 func RevokedSince(lines []Record, op, gate, env string, act time.Time) *Record {
 	for i := len(lines) - 1; i >= 0; i-- {
 		r := &lines[i]
@@ -210,8 +225,8 @@ func RevokedSince(lines []Record, op, gate, env string, act time.Time) *Record {
 	return nil
 }
 
-// RevokedBefore is the latest time, by the forge's clock, that a revocation can
-// have been made; ok is false where its time can't be read.
+// RevokedBefore returns the latest time, by the forge's clock, at which a revocation can have been made. One from the
+// command line has only its machine's time, so clockOffset is added. ok is false if the time is unreadable.
 func (r Record) RevokedBefore() (latest time.Time, ok bool) {
 	if r.ActedAt != "" {
 		return parseTime(r.ActedAt)
@@ -220,10 +235,13 @@ func (r Record) RevokedBefore() (latest time.Time, ok bool) {
 	return latest.Add(clockOffset), ok
 }
 
-// Revoked reports that this very act, known by its address, was written before.
+// Revoked reports whether the revocation that act asks for, identified by its URL, is already in lines.
 func Revoked(lines []Record, act Act) bool {
+	if act.URL == "" {
+		return false
+	}
 	for _, r := range lines {
-		if act.URL != "" && r.URL == act.URL && r.Origin == act.Origin && r.revokes(act.Op, act.Gate, act.Env) {
+		if r.URL == act.URL && r.Origin == act.Origin && r.revokes(act.Op, act.Gate, act.Env) {
 			return true
 		}
 	}

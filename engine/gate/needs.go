@@ -18,20 +18,22 @@ type Need struct {
 	Rule   string   `json:"rule"`
 	Owners []string `json:"owners,omitempty"` // nil for the environment's approvers
 	Count  int      `json:"count"`
-	// Finding is what a waiver names. Only waivers meet the need of a denial. A change to a rule
-	// needs approvals, or the waiver of an administrator, because its owners may have left.
+	// Finding is the ID to pass to `chant waive`. A policy denial is met only by waivers. A change to an owner rule or a
+	// policy is met by its owners' approvals or, because they may have left, by an administrator's waiver.
 	Finding string `json:"finding,omitempty"`
 	Denied  bool   `json:"denied,omitempty"`
 	Message string `json:"message,omitempty"`
-	// Fingerprint identifies the member's plan. An approval of another digest counts if it had the same.
+	// Fingerprint identifies the member's plan. An approval of another digest still counts if this member had the same
+	// fingerprint in it.
 	Fingerprint string `json:"fingerprint,omitempty"`
-	// Idle reports that the member has nothing to apply. The gate can open, but does not approve its code.
+	// Idle reports that the member has nothing to apply. The gate can then open without this need, but does not approve the
+	// member's code.
 	Idle bool `json:"idle,omitempty"`
 	// Given are the people who count so far.
 	Given []string `json:"given,omitempty"`
-	// NotBy names a merge whose authors are not enough to meet the need.
+	// NotBy names a merge that needs more approvers who did not write it.
 	NotBy string `json:"notBy,omitempty"`
-	// NoForge reports that the members of its teams could not be read.
+	// NoForge reports that Owners has a team, and that no forge was available to say who is in it.
 	NoForge bool `json:"noForge,omitempty"`
 }
 
@@ -50,7 +52,7 @@ func (n Need) who() string {
 	return who
 }
 
-// Final reports a denial that nobody can waive.
+// Final reports whether the need is a policy denial that nobody can waive.
 func (n Need) Final() bool { return n.Denied && slices.Equal(n.Owners, []string{project.Nobody}) }
 
 // String describes a need that is not met.
@@ -71,7 +73,8 @@ func (n Need) String() string {
 	return fmt.Sprintf("%s needs the approval of %s, by rule %s", n.Member, who, n.Rule)
 }
 
-// Needs returns those of a plan. Without its document, every rule for one of its members applies.
+// Needs returns the owners and waivers that the plan needs. If the plan's document is missing, every owner rule that
+// selects one of its members applies, whatever resource types and actions it names.
 func (p Plan) Needs(rules []project.Rule) (needs []Need) {
 	doc := p.Doc
 	if doc == nil {
@@ -83,9 +86,11 @@ func (p Plan) Needs(rules []project.Rule) (needs []Need) {
 	for _, m := range doc.Members {
 		own := p.needsOf(m, rules)
 		if len(own) > 0 && p.Doc != nil {
-			fingerprint, idle := p.Fingerprint(m.Member), p.appliesNothing(m)
+			fingerprint := p.Fingerprint(m.Member)
+			idle := p.appliesNothing(m)
 			for i := range own {
-				own[i].Fingerprint, own[i].Idle = fingerprint, idle
+				own[i].Fingerprint = fingerprint
+				own[i].Idle = idle
 			}
 		}
 		needs = append(needs, own...)
@@ -101,29 +106,40 @@ func (p Plan) needsOf(m changeset.Member, rules []project.Rule) (needs []Need) {
 	return slices.Concat(needs, p.NeedsByRules(m.Member, rules), p.NeedsByRules(m.Member, ofFiles))
 }
 
-// NeedsByRules returns the owners that some rules give a member's plan.
+// NeedsByRules returns a need for each of the owner rules that selects the member's plan.
 func (p Plan) NeedsByRules(member string, rules []project.Rule) (needs []Need) {
 	for _, r := range rules {
+		if r.IsPolicy() || !r.Selects(member) {
+			continue
+		}
 		selects := func(e changeset.Entry) bool { return e.Member == member && r.SelectsChange(e.Type, actionsOf(e)...) }
-		if !r.IsPolicy() && r.Selects(member) && (r.Types == nil && r.Actions == nil || p.Doc == nil || slices.ContainsFunc(p.Doc.Entries, selects)) {
+		anyChange := r.Types == nil && r.Actions == nil
+		if anyChange || p.Doc == nil || slices.ContainsFunc(p.Doc.Entries, selects) {
 			needs = append(needs, Need{Member: member, Rule: r.Name, Owners: r.Approvers, Count: r.MinApprovals})
 		}
 	}
 	return needs
 }
 
-// appliesNothing reports whether none of a member's code runs under this plan. A group, whose members share
-// a digest, runs the code of all.
+// appliesNothing reports whether none of a member's code runs under this plan. The members of a group share a digest
+// and apply together, so a change in one runs the code of all.
 func (p Plan) appliesNothing(m changeset.Member) bool {
 	if m.PlanDigest == nil || m.Provisional || m.ReadsUnknown() {
 		return true
 	}
 	return !slices.ContainsFunc(p.Doc.Members, func(other changeset.Member) bool {
-		return other.PlanDigest != nil && digest.Same(*other.PlanDigest, *m.PlanDigest) && (!p.Idle(other.Member) || p.Nothing != nil && !p.Nothing[other.Member])
+		if other.PlanDigest == nil || !digest.Same(*other.PlanDigest, *m.PlanDigest) {
+			return false
+		}
+		if !p.Idle(other.Member) {
+			return true
+		}
+		return p.Nothing != nil && !p.Nothing[other.Member]
 	})
 }
 
-// actionsOf counts a replacement as a destroy and a create too.
+// actionsOf returns the action names by which an owner rule can select an entry. A replacement is also a destroy and a
+// create.
 func actionsOf(e changeset.Entry) []string {
 	actions := map[changeset.Action][]string{
 		changeset.Create: {"create"}, changeset.Update: {"update"}, changeset.Delete: {"destroy"},

@@ -10,32 +10,33 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Owners are the facts about a gate's needs. The zero value has none.
+// Owners are the facts that decide whether a plan has the owners and waivers that it needs. The zero value needs none.
 type Owners struct {
-	// Asked has the sources and commits of the plan that the gate is asked about, and Needs its needs.
+	// Asked has the sources and commits of the plan in question. Needs are that plan's needs.
 	Asked Record
 	Needs []Need
 	// NeedsOf returns the needs of the plan that an approval or a waiver was given for.
 	NeedsOf func(Record) []Need
-	// Related are the lines of Query.Related.
+	// Related has the lines of the gate files of the ops in Query.Related.
 	Related []Record
-	// Below are the unapproved merges in the plan of a pull request. Each needs owners who did not write it.
+	// Below are the unapproved merges that a pull request's plan includes. Each needs owners who did not write it.
 	Below []cover.Included
-	// ByMember lets the gate open with needs that are not met. The caller must honour Verdict.Lacks.
+	// ByMember lets the gate open although some needs are not met. The caller must not apply the members in Verdict.Lacks.
 	ByMember bool
-	// Offline assumes that people were in the teams, and were the administrators, that their acts need.
+	// Offline assumes that each approver had the team or the administrator role that a need asks for, because no forge can
+	// be asked.
 	Offline bool
 	// Confirmed reports whether the forge shows an unsigned waiver as the person's own comment. It may be nil.
 	Confirmed func(Record) bool
 }
 
-// Nobody is the approver of a plan that its merge approved, and OriginMerge that approval's origin.
+// Nobody and OriginMerge are the approver and the origin of an approval that is implied by merging a pull request.
 const (
 	Nobody      = "nobody"
 	OriginMerge = "merge"
 )
 
-// ByMerge reports whether a merge gave the approval.
+// ByMerge reports whether the approval is implied by a merge, and not given by a user.
 func (r Record) ByMerge() bool { return r.Origin == OriginMerge }
 
 // Endorsement is an approval or a waiver that helped to meet a need.
@@ -45,27 +46,31 @@ type Endorsement struct {
 	Need Need
 }
 
-// NeedsForge reports whether only the forge knows that the person may meet the need.
+// NeedsForge reports whether the endorsement rests on a team or an administrator role, which only the forge can
+// confirm.
 func (e Endorsement) NeedsForge() bool {
 	return e.Need.Rule != "" && !(Facts{}).MayMeet(e.Need, e.Record)
 }
 
-// endorsers returns the valid approvals and waivers of any plan, also by people whom only a rule names.
+// endorsers returns the gate's valid approvals and waivers, of any plan. It includes those of owners who are not
+// approvers of the environment.
 func (q Query) endorsers(f Facts) (valid []ballot) {
 	for _, r := range Candidates(q, f) {
 		f := f
-		f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
+		f.Sources = ""
+		f.Approvers = f.Approvers.ForOwner(r.Waives != "")
 		b := q.ballotOf(&r, f)
-		b.onlyRules = b.problem.Code != "" && q.mayWaiveRules(b, f)
-		if b.onlyRules || b.problem.Code == "" && !b.ByMerge() {
+		b.onlyRuleChanges = b.problem.Code != "" && q.mayWaiveRules(b, f)
+		validByUser := b.problem.Code == "" && !b.ByMerge()
+		if b.onlyRuleChanges || validByUser {
 			valid = append(valid, b)
 		}
 	}
 	return valid
 }
 
-// mayWaiveRules reports whether a waiver counts for a change to a rule, if it is an administrator's. They may be
-// the author, and may lack a key, because this is the way out when nobody can approve.
+// mayWaiveRules reports whether a waiver, if it is an administrator's, counts for a change to an owner rule or a
+// policy. The administrator may be the author and may lack a key, because this is the way out when nobody can approve.
 func (q Query) mayWaiveRules(b ballot, f Facts) bool {
 	f.Approvers.Review = nil
 	switch code := q.ineligible(*b.Record, b.key, f).Code; {
@@ -78,8 +83,8 @@ func (q Query) mayWaiveRules(b ballot, f Facts) bool {
 	}
 }
 
-// RulesWaivedBy returns the administrators whose waivers meet the need of every change to a rule, or nil. Such a
-// change then needs no quorum.
+// RulesWaivedBy returns the administrators who waived the plan's changes to owner rules and policies, or nil if one of
+// those changes has no waiver. Waived changes need no quorum.
 func RulesWaivedBy(q Query, f Facts) (names []string) {
 	f.Owners.Asked.PlanDigest = q.Digest
 	for _, n := range f.Owners.Needs {
@@ -96,7 +101,8 @@ func RulesWaivedBy(q Query, f Facts) (names []string) {
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-// meet returns the needs of a plan that are not met, and what counts for the others. The subjects identify the plan.
+// meet returns the needs that are not met, and the endorsements that meet the others. The subjects are records with the
+// plan's digest and sources.
 func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, met []Endorsement) {
 	if len(needs) == 0 {
 		return nil, nil
@@ -107,11 +113,12 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 		n.Given = endorsersOf(given)
 		enough := len(given) >= max(1, n.Count)
 		if enough {
-			n.NotBy = q.wroteTooMuch(f, n, subjects)
+			n.NotBy = q.mergeLackingOwners(f, n, subjects)
 		} else if !n.Denied {
 			n.NotBy = n.writtenByOwner(f.Owners.Below)
 		}
-		if overridden || enough && n.NotBy == "" {
+		satisfied := enough && n.NotBy == ""
+		if overridden || satisfied {
 			met = append(met, given...)
 		} else {
 			n.NoForge = f.Approvers.Forge == nil && !f.Owners.Offline && hasTeam(n.Owners)
@@ -121,14 +128,19 @@ func (q Query) meet(f Facts, needs []Need, subjects ...Record) (unmet []Need, me
 	return unmet, met
 }
 
-// endorsements returns the ballots that count for a need. overridden reports an administrator's waiver of it.
+// endorsements returns the approvals and waivers that count for a need. overridden reports that an administrator waived
+// a need that otherwise takes approvals.
 func (q Query) endorsements(f Facts, n Need, ballots []ballot, subjects []Record) (given []Endorsement, overridden bool) {
 	var keys []string
 	for _, b := range ballots {
 		override := !n.Denied && b.Waives != ""
 		byThem := func(e Endorsement) bool { return b.SamePerson(e.Record) }
-		counted := slices.ContainsFunc(given, byThem) || b.key != "" && slices.Contains(keys, b.key)
-		if (counted || b.onlyRules) && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
+		counted := slices.ContainsFunc(given, byThem) || b.signedByOneOf(keys)
+		onlyAsOverride := counted || b.onlyRuleChanges
+		if onlyAsOverride && !override {
+			continue
+		}
+		if !f.MayMeet(n, *b.Record) || !q.givenForNeed(f, *b.Record, n, subjects) {
 			continue
 		}
 		given = append(given, Endorsement{*b.Record, n})
@@ -145,16 +157,22 @@ func endorsersOf(given []Endorsement) (names []string) {
 	return names
 }
 
-// saw reports whether an act is for the member's plan that has a need. No signature covers a record's own fingerprints.
-func (q Query) saw(f Facts, r Record, n Need, subjects []Record) bool {
+// givenForNeed reports whether an approval or a waiver was given for the member plan that has the need: either for the same
+// whole plan, or for one in which that member had the same fingerprint.
+func (q Query) givenForNeed(f Facts, r Record, n Need, subjects []Record) bool {
 	if q.Related.Used != nil && q.Related.Used(r.Op, n.Member) {
 		return false
 	}
 	if slices.ContainsFunc(subjects, func(s Record) bool { return sameSubject(r, s) }) {
 		return true
 	}
-	return n.Fingerprint != "" && (q.trustsFingerprints(r, f) && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
-		slices.ContainsFunc(f.Owners.NeedsOf(r), func(then Need) bool { return then.Fingerprint == n.Fingerprint }))
+	if n.Fingerprint == "" {
+		return false
+	}
+	if q.trustsFingerprints(r, f) && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) {
+		return true
+	}
+	return slices.ContainsFunc(f.Owners.NeedsOf(r), func(then Need) bool { return then.Fingerprint == n.Fingerprint })
 }
 
 // MayMeet reports whether an approval or a waiver is of the kind, and by one of the people, that a need asks for.
@@ -162,8 +180,9 @@ func (f Facts) MayMeet(n Need, r Record) bool {
 	name := f.Approvers.nameNow(r)
 	account := cmp.Or(f.Approvers.Forge, &Forge{}).Accounts[name]
 	lists := [][]string{n.Owners}
+	mustNameFinding := n.Denied || r.Waives != ""
 	switch {
-	case (n.Denied || r.Waives != "") && r.Waives != n.Finding:
+	case mustNameFinding && r.Waives != n.Finding:
 		return false
 	case r.Waives != "" && !n.Denied:
 		return account.Admin || f.Owners.Offline
@@ -172,15 +191,17 @@ func (f Facts) MayMeet(n Need, r Record) bool {
 	}
 	return !slices.ContainsFunc(lists, func(list []string) bool {
 		listed := account.Listed(name, list) || account.Listed(r.ResolvedBy, list)
-		return !listed && (!f.Owners.Offline || !hasTeam(list))
+		assumedInTeam := f.Owners.Offline && hasTeam(list)
+		return !listed && !assumedInTeam
 	})
 }
 
 func hasTeam(list []string) bool { return strings.Contains(strings.Join(list, ""), "/") }
 
-// ForOwner returns the rules for an owner, who need not be one of the environment's approvers. A waiver needs no review.
+// ForOwner returns the checks for an owner, who need not be an approver of the environment. A waiver needs no review.
 func (a Approvers) ForOwner(waives bool) Approvers {
-	a.Env.Approvers, a.Env.AlsoApprovers = nil, nil
+	a.Env.Approvers = nil
+	a.Env.AlsoApprovers = nil
 	if waives && a.Review != nil {
 		a.Review = new(*a.Review)
 		a.Review.NeedReview = false
@@ -188,7 +209,7 @@ func (a Approvers) ForOwner(waives bool) Approvers {
 	return a
 }
 
-// WhyNoWaiver refuses a waiver that meets none of the needs with its finding.
+// WhyNoWaiver says why a waiver is refused. needs are those with the finding that it names.
 func WhyNoWaiver(a Approval, needs []Need) Reason {
 	switch {
 	case len(needs) == 0:
@@ -201,23 +222,26 @@ func WhyNoWaiver(a Approval, needs []Need) Reason {
 	return reasonf(CodeDenied, "only %s can waive a denial of policy %s", cmp.Or(strings.Join(needs[0].Owners, ", "), "the environment's approvers"), needs[0].Rule)
 }
 
-// checkNeeds closes a gate whose plan lacks an owner or a waiver, and says what a closed one lacks.
+// checkNeeds records which owners and waivers the plan lacks, and closes the gate if it lacks any.
 func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 	o := f.Owners
 	if o.NeedsOf == nil {
 		return
 	}
 	o.Asked.PlanDigest = q.Digest
-	needs, subjects := o.Needs, []Record{o.Asked}
-	hasQuorum := v.Open || v.ByDigest.Satisfied && v.Code != CodeAuthor && sameSubject(*v.Basis, o.Asked)
+	needs := o.Needs
+	subjects := []Record{o.Asked}
+	hasQuorum := v.hasQuorumFor(o.Asked)
 	if v.Open && f.Plan == nil {
-		needs, subjects = o.NeedsOf(*v.Basis), []Record{*v.Basis}
+		needs = o.NeedsOf(*v.Basis)
+		subjects = []Record{*v.Basis}
 	} else if hasQuorum {
 		subjects = append(subjects, *v.Basis)
 	}
 	unmet, met := q.meet(f, needs, subjects...)
 	v.unmet = unmet
-	v.Endorsed, v.Lacks = met, map[string]string{}
+	v.Endorsed = met
+	v.Lacks = map[string]string{}
 	for _, n := range unmet {
 		v.Lacks[n.Member] = cmp.Or(v.Lacks[n.Member], n.String())
 		if !n.Idle {
@@ -226,13 +250,27 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 	}
 	f.Owners.Related = nil
 	if slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
-		v.ByDigest.NeedsPending = false // a new pending record would void it
+		v.ByDigest.NeedsPending = false // a new pending record would void that owner's approval
 	}
-	if len(v.Missing) == 0 || !hasQuorum || v.Open && o.ByMember {
+	if len(v.Missing) == 0 || !hasQuorum {
 		return
 	}
-	v.Open, v.Counted, v.Partial, v.Reason = false, nil, supporters(*v.Basis, ballots), WhyMissing(v.Missing)
+	if v.Open && o.ByMember {
+		return
+	}
+	v.Open = false
+	v.Counted = nil
+	v.Partial = supporters(*v.Basis, ballots)
+	v.Reason = WhyMissing(v.Missing)
 	v.Rejected = slices.DeleteFunc(v.Rejected, func(r Rejection) bool { return slices.Contains(Names(v.Partial), r.Approver) })
+}
+
+// hasQuorumFor reports whether enough users approved the plan with asked's digest and sources.
+func (v *Verdict) hasQuorumFor(asked Record) bool {
+	if v.Open {
+		return true
+	}
+	return v.ByDigest.Satisfied && v.Code != CodeAuthor && sameSubject(*v.Basis, asked)
 }
 
 // WhyMissing describes the needs that keep a gate closed.

@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// keys identify a need across plans. That of a code owner is named after a file, so its owners identify it too.
+// keys identify a need across plans. A need from CODEOWNERS is named after a changed file, which can differ between
+// plans, so its list of owners is a key too.
 func (n Need) keys() []string {
 	keys := []string{"rule " + n.Rule}
 	if n.Finding == "" {
@@ -27,7 +28,8 @@ func NeedKeys(needs []Need) []string {
 	return slices.Compact(keys)
 }
 
-// isOf reports whether a merge's own plan had a need. If that is not known, only an empty plan is taken to have none.
+// isOf reports whether the merge's own plan had this need. If its needs are unknown, it is assumed to have had it,
+// unless it had nothing to apply.
 func (n Need) isOf(m cover.Included) bool {
 	if m.Needs == nil {
 		return !m.Deployed
@@ -35,8 +37,9 @@ func (n Need) isOf(m cover.Included) bool {
 	return slices.ContainsFunc(n.keys(), func(key string) bool { return slices.Contains(m.Needs, key) })
 }
 
-// mergesOf returns the merges for which a need must be met separately: those whose own plans had it. A need that
-// none of the gate's merges had, as when their changes add up, is about all of them, and no earlier approval met it.
+// mergesOf returns the merges whose authors do not count towards a need: those whose own plans had it. If none had it,
+// as when only their sum selects an owner rule, it returns all of the gate's merges that changed the member, and
+// ignores their earlier approvals.
 func (q Query) mergesOf(f Facts, n Need) []cover.Included {
 	elsewhere := func(m cover.Included) bool { return !m.Changed(n.Member) }
 	atGate := slices.DeleteFunc(slices.Clone(q.merges), elsewhere)
@@ -54,12 +57,12 @@ func (q Query) mergesOf(f Facts, n Need) []cover.Included {
 	return atGate
 }
 
-// wroteTooMuch names the first merge for which a need is met only if its authors count, or returns "".
-func (q Query) wroteTooMuch(f Facts, n Need, subjects []Record) string {
+// mergeLackingOwners names the first merge for which the need is met only if its own authors count, or returns "".
+func (q Query) mergeLackingOwners(f Facts, n Need, subjects []Record) string {
 	for _, m := range q.mergesOf(f, n) {
 		people := n.Given
 		if m.Deployed {
-			people = q.ownersOfOthers(f, n, subjects)
+			people = q.ownersWithoutReviewRule(f, n, subjects)
 		}
 		if !m.ApprovedBy(people, n.Count) {
 			return cmp.Or(m.Name, "one of its merges")
@@ -68,16 +71,17 @@ func (q Query) wroteTooMuch(f Facts, n Need, subjects []Record) string {
 	return ""
 }
 
-// ownersOfOthers adds those who wrote the present change or gave no review. They count for unreviewed code, which
-// has no gate of its own any more, so that two owners can always approve each other's work.
-func (q Query) ownersOfOthers(f Facts, n Need, subjects []Record) []string {
+// ownersWithoutReviewRule returns the owners who approved, including authors of the current change and those without a
+// review. They count for code that was deployed unreviewed, which has no gate of its own any more, so that two owners
+// can always approve each other's work.
+func (q Query) ownersWithoutReviewRule(f Facts, n Need, subjects []Record) []string {
 	f.Approvers.Review = nil
 	given, _ := q.endorsements(f, n, q.endorsers(f), subjects)
 	return endorsersOf(given)
 }
 
-// writtenByOwner names the first of some merges that had a need and that one of its owners wrote, or returns "".
-// A note can then say who counts before anyone approves.
+// writtenByOwner names the first of the merges that had this need and that one of its owners wrote, or returns "". The
+// plan note can then say whose approval counts before anyone approves.
 func (n Need) writtenByOwner(merges []cover.Included) string {
 	isOwner := func(author string) bool { return Account{}.Listed(author, n.Owners) }
 	for _, m := range merges {

@@ -12,10 +12,10 @@ import (
 type Plan struct {
 	cover.Side
 
-	// Nothing marks the members whose planner reports nothing to apply.
+	// Nothing marks the members for which the planning tool reports nothing to apply.
 	Nothing map[string]bool
-	// Holes lists by member the outputs that it reads and that have no value yet. A later
-	// round decides these members.
+	// Holes lists, by member, the upstream outputs that it reads and that have no value yet. Such a member is planned and
+	// approved again during the apply.
 	Holes map[string][]string
 }
 

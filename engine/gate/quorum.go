@@ -9,20 +9,22 @@ import (
 type ballot struct {
 	*Record
 
-	void    bool   // by a later pending record or revocation
+	void    bool   // cancelled by a later pending record or revocation
 	problem Reason // why it is void or ineligible
-	key     string // that signed it, if signatures are required
-	// onlyRules marks an administrator's waiver that counts for nothing but a change to a rule.
-	onlyRules bool
+	key     string // fingerprint of the key that signed it, where signatures matter
+	// onlyRuleChanges marks an administrator's waiver that counts only for a change to an owner rule or a policy.
+	onlyRuleChanges bool
 }
 
-// supporters returns the newest eligible approval of each person who approved what r did. Two names
-// with one key are one person.
+func (b ballot) signedByOneOf(keys []string) bool { return b.key != "" && slices.Contains(keys, b.key) }
+
+// supporters returns the newest eligible approval of each user who approved the same digest and sources as r. Two names
+// with one key are one user.
 func supporters(r Record, ballots []ballot) []Record {
 	var out []Record
 	var keys []string
 	for _, b := range ballots {
-		counted := slices.ContainsFunc(out, b.SamePerson) || b.key != "" && slices.Contains(keys, b.key)
+		counted := slices.ContainsFunc(out, b.SamePerson) || b.signedByOneOf(keys)
 		if b.problem.Code != "" || !sameSubject(*b.Record, r) || counted {
 			continue
 		}
@@ -32,27 +34,34 @@ func supporters(r Record, ballots []ballot) []Record {
 	return out
 }
 
-// lacksQuorum reports whether too few people approved what an eligible approval did.
+// lacksQuorum reports whether b is eligible, but too few users approved the same plan.
 func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
-	if b.problem.Code != "" || q.Rule.MinApprovals <= 1 && len(q.merges)+len(q.deployed) == 0 {
+	oneIsEnough := q.Rule.MinApprovals <= 1 && len(q.merges)+len(q.deployed) == 0
+	if b.problem.Code != "" || oneIsEnough {
 		return false
 	}
 	all := supporters(*b.Record, ballots)
-	return len(all) < q.Rule.MinApprovals || !q.byMember && len(q.unreviewed(all, ballots)) > 0
+	if len(all) < q.Rule.MinApprovals {
+		return true
+	}
+	return !q.byMember && len(q.unreviewed(all, ballots)) > 0
 }
 
-// reviewers is supporters with the people who are refused only as an author, or for lack of a review.
+// reviewers names the supporters of r, plus the users who were refused only because they are authors or gave no review.
 func (q Query) reviewers(r Record, ballots []ballot) []string {
 	ballots = slices.Clone(ballots)
 	for i, b := range ballots {
-		if _, _, byReview := b.Review(); reviewsOthers(b.problem.Code) && !byReview && (q.Exclude == nil || q.Exclude(*b.Record) == "") {
+		if _, _, byReview := b.Review(); byReview || !reviewsOthers(b.problem.Code) {
+			continue
+		}
+		if q.Exclude == nil || q.Exclude(*b.Record) == "" {
 			ballots[i].problem = Reason{}
 		}
 	}
 	return Names(supporters(r, ballots))
 }
 
-// unreviewed names the merges that too few of the approvers did not write. There must be an approval.
+// unreviewed names the merges that lack a quorum of approvers other than their authors. approvals must not be empty.
 func (q Query) unreviewed(approvals []Record, ballots []ballot) (names []string) {
 	for _, m := range slices.Concat(q.merges, q.deployed) {
 		approvers := Names(approvals)
@@ -66,7 +75,7 @@ func (q Query) unreviewed(approvals []Record, ballots []ballot) (names []string)
 	return names
 }
 
-// partial returns the approvals that further approvals of the plan would add up with.
+// partial returns the approvals that the plan has so far, if they fall short of the quorum.
 func (q Query) partial(f Facts, ballots []ballot) []Record {
 	for _, b := range ballots {
 		if !q.lacksQuorum(b, ballots) || !q.matches(*b.Record) {
@@ -82,7 +91,8 @@ func (q Query) partial(f Facts, ballots []ballot) []Record {
 	return nil
 }
 
-// tooFew also says why the newest ineligible approval of the plan does not count, if there is one.
+// tooFew describes a quorum that is not reached yet. It adds refused, the reason against the newest ineligible
+// approval, if there is one.
 func (q Query) tooFew(partial []Record, ballots []ballot, refused Reason) Reason {
 	if len(partial) == 0 {
 		return Reason{}

@@ -1,6 +1,20 @@
-// Package gate reads and decides gates: approvals of one plan, kept as facts in
-// an append-only file per op. It decides from lines and facts given to it; it
-// fetches no ledger, reads no clock and verifies no signature.
+// Package gate decides whether a plan has the approvals that it needs. It works only from its arguments: it fetches
+// no ledger, reads no clock and verifies no signature. Start at [Decide].
+//
+// It uses these terms:
+//
+//   - An op is the pull request, commit or workflow that approvals are filed under. Each op has one append-only gate
+//     file on the ledger, the git branch where chant keeps its records.
+//   - A gate is a named point where an op waits. It is closed until it has enough valid approvals: its quorum.
+//   - A resolution is a line with an approval or a waiver. A waiver overrides one objection, such as a policy's denial.
+//   - A pending record says that a run waits at the gate. Like a revocation, it voids all earlier approvals.
+//   - A principal is a user's name on the ledger, such as github:alice.
+//   - A member is one root or step in a plan. The digest hashes what the plan changes, and the sources hash the files
+//     and settings that it was made from.
+//   - A ballot is an approval together with the result of checking its approver.
+//   - The basis is the approval that the current plan is compared with.
+//   - A need is an owner's approval or a waiver that one member requires besides the quorum.
+//   - The review rule keeps authors from approving their own changes. Central rules are set by the server.
 package gate
 
 import (
@@ -25,36 +39,35 @@ const (
 	OriginForge = "forge"
 )
 
-// Record is one line of a gate file: a pending fact, which says that a run
-// reached the gate and voids every approval before it, or a resolution, which is
-// an approval. Lines are never rewritten.
+// Record is one line of a gate file: an approval, a waiver, a pending record or a revocation. Lines are never
+// rewritten.
 type Record struct {
 	Version   int // always 1
 	Kind      string
 	Op, Gate  string
 	Timestamp string // as written, see Time
 
-	// PlanDigest is the plan the run reached the gate with, or the plan
-	// approved; zero when the line names none. OtherDigest holds text found in
-	// its place that is no digest: it equals no plan.
+	// PlanDigest is the plan that waits or that was approved. It is zero if the line names none. OtherDigest holds the
+	// field's text if that is not a valid digest, and matches no plan.
 	PlanDigest  digest.Digest
 	OtherDigest string
 	Environment string
 	Note, URL   string
 	Origin      string // channel of the writer: cli, forge, mcp, acp
 
-	// Of a pending fact.
+	// The next fields belong to pending records and revocations.
 	ExpiresAt   string
 	Description string
 	RunID       string
 	RevokedBy   string       // set on a revocation
 	ActedAt     string       // the forge's time of a revocation or an approval, if it has one
 	Approval    digest.Value // quorum or policy block, as it stands
-	// MinApprovals and Signed repeat the gate's rule for lists of waiting gates. They decide nothing.
+	// MinApprovals and Signed copy the gate's settings, so that lists of waiting gates can show them. They never open a
+	// gate.
 	MinApprovals int
 	Signed       bool
 
-	// Of a resolution.
+	// The next fields belong to approvals and waivers.
 	ResolvedBy string // principal
 	// Account is the ID of the approver on the forge, or 0. It stays when they are renamed.
 	Account            int64
@@ -64,18 +77,18 @@ type Record struct {
 	Seal               digest.Value
 	RelayedBy          string
 	Sources            string // hash of the sources shown with the document approved
-	// The approved plan of a pull request is that of Head merged into Base.
+	// Head and Base identify the approved plan of a pull request: it was made from Head merged into Base.
 	Head, Base string
-	// Waives makes the resolution a waiver of that finding, which approves nothing.
+	// Waives, if set, makes the line a waiver of the finding with that ID. A waiver is not an approval.
 	Waives string
 	// Fingerprints are those of the plan's needs, separated by spaces, if the plan itself could not be stored.
 	Fingerprints string
-	// Confirmation is the seal of the server that read the approval from the forge.
+	// Confirmation is the server's proof that it read the approval from the forge.
 	Confirmation string
 }
 
-// GivenAt is when an approval was given, to compare with a hold or with another merge's revocation.
-// A comment can be read long after it was posted, and the forge gives only the second of that.
+// GivenAt returns when an approval was given, for comparison with a hold or a revocation. It prefers the forge's time,
+// because chant can read a comment long after it was posted. That time has whole seconds, so one is added.
 func (r Record) GivenAt() string {
 	posted, ok := parseTime(r.ActedAt)
 	if !ok {
@@ -92,7 +105,7 @@ func (r Record) SamePerson(other Record) bool {
 	return canonical(r.ResolvedBy) == canonical(other.ResolvedBy)
 }
 
-// HeadOnly reports that an approval names the planned commits and stored no plan.
+// HeadOnly reports whether the approval identifies its code only by commits, because its plan was not stored.
 func (r Record) HeadOnly() bool { return r.Sources == "" && r.Head != "" }
 
 // Approver is what a resolution says about who approved.
@@ -101,22 +114,20 @@ type Approver struct {
 	Roles []string
 }
 
-// IsResolution tells an approval from a fact that voids. A kind this version
-// does not know voids: doubt never opens a gate.
+// IsResolution reports whether the line is an approval or a waiver. Any other line voids approvals, even one of an
+// unknown kind, so that doubt never opens a gate.
 func (r Record) IsResolution() bool { return r.Kind == "" || r.Kind == KindResolution }
 
-// ByAgent reports that no person made this resolution: it says so, or it came
-// over a channel a model speaks through.
+// ByAgent reports whether an AI agent gave the approval: the line says so, or it came over an agent protocol.
 func (r Record) ByAgent() bool {
 	said := r.Approver != nil && r.Approver.Kind != "" && r.Approver.Kind != "human"
-	return said || modelAuthored(r.Origin)
+	return said || isAgentChannel(r.Origin)
 }
 
-// modelAuthored are the channels a model speaks through.
-func modelAuthored(origin string) bool { return origin == "mcp" || origin == "acp" }
+// isAgentChannel reports whether origin is a protocol that AI agents use.
+func isAgentChannel(origin string) bool { return origin == "mcp" || origin == "acp" }
 
-// Time is Timestamp as an instant; ok is false when it is no ISO 8601 time with
-// a zone.
+// Time parses Timestamp. ok is false if it is not an RFC 3339 time.
 func (r Record) Time() (t time.Time, ok bool) { return parseTime(r.Timestamp) }
 
 func parseTime(s string) (time.Time, bool) {
@@ -124,16 +135,14 @@ func parseTime(s string) (time.Time, bool) {
 	return t, err == nil
 }
 
-// Timestamp writes an instant as the lines hold it: UTC with milliseconds.
+// Timestamp formats a time for a gate file: UTC with milliseconds.
 func Timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// Path is the gate file of an op under a ledger prefix. Comments can name any op,
-// so characters that could leave the folder are escaped; the names chant gives ops
-// have none.
+// Path returns the path of an op's gate file under a ledger prefix. A comment can name any op, so characters that could
+// leave the directory are escaped.
 func Path(prefix, op string) string { return prefix + "_gates/" + url.PathEscape(op) + ".jsonl" }
 
-// AppendLine is the content of a gate file with one more line: lines are joined by
-// LF and the last has none.
+// AppendLine returns a gate file's content with one more line. Lines are joined by LF, with none after the last.
 func AppendLine(content, line []byte) []byte {
 	content = bytes.TrimSuffix(content, []byte("\n"))
 	out := make([]byte, 0, len(content)+1+len(line))
@@ -193,7 +202,7 @@ func ParseLine(text []byte) (Record, error) {
 	switch {
 	case r.IsResolution():
 		p.required("resolvedBy")
-		if !v.Get("environment").IsAbsent() { // read as missing it could count where it should not
+		if !v.Get("environment").IsAbsent() { // treating a malformed one as missing could widen the approval
 			p.required("environment")
 		}
 	case r.Kind == KindPending:
@@ -205,7 +214,7 @@ func ParseLine(text []byte) (Record, error) {
 	return r, nil
 }
 
-// fieldReader takes fields of one line and keeps the first error.
+// fieldReader reads the fields of one line and keeps the first error.
 type fieldReader struct {
 	v   digest.Value
 	err error
@@ -232,7 +241,7 @@ func (p *fieldReader) required(name string) string {
 	return s
 }
 
-// optional is a string field; missing, or of another type, it is empty.
+// optional returns a string field, or "" if it is missing or has another type.
 func (p *fieldReader) optional(name string) string {
 	s, _ := p.v.Get(name).Text()
 	return s
@@ -245,8 +254,8 @@ func (p *fieldReader) number(name string) int64 {
 	return n
 }
 
-// kind is empty only where the line has none, so that a kind of another type is
-// one this version does not know.
+// kind returns "" only for a missing or empty field. A value that is not a string becomes an unknown kind, so that the
+// line is not read as an approval.
 func (p *fieldReader) kind() string {
 	v := p.v.Get("kind")
 	if s, ok := v.Text(); ok || v.IsAbsent() {
@@ -344,8 +353,7 @@ func (r Record) Line() []byte {
 	if r.Approver != nil {
 		fields["approver"] = r.Approver.value()
 	}
-	// Objects are written key-sorted and compact, numbers as they were read; a
-	// value that exists always encodes.
+	// Encoding a digest.Value that is not absent cannot fail.
 	line, _ := digest.ObjectOf(fields).MarshalJSON()
 	return line
 }

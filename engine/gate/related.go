@@ -6,20 +6,25 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Related names the ops of an apply's range. An owner's approval or a waiver at any gate of its commits
-// counts for a member whose plan is the same, because other members join and leave those gates. So does a
-// waiver on one of its pull requests.
+// Related names the other ops, commits and pull requests, that one apply deploys. An owner's approval or a waiver at a
+// gate of one of those commits still counts for a member whose plan is unchanged, because a gate's digest changes as
+// other members join and leave it. So does a waiver on one of the pull requests.
 type Related struct {
 	Ops []string
-	// Used reports whether a member has been applied since the gates of an op asked. It may be nil.
+	// Used reports whether a member has been applied since op waited at a gate, which uses up its approvals. It may be nil.
 	Used func(op, member string) bool
 }
 
-// relatedActs returns the approvals and waivers of the related commits that no revocation in the range follows.
+// relatedActs returns the approvals and waivers of the related ops, except those that any revocation among these ops
+// follows.
 func (q Query) relatedActs(f Facts) (acts []Record) {
 	for _, r := range f.Owners.Related {
 		_, _, ofPull := project.PullOf(r.Op)
-		if ofPull && r.Waives == "" || !r.IsResolution() || r.Environment != q.Env || r.Sources == "" || project.DriftOf(r.Gate) > 0 {
+		if ofPull && r.Waives == "" {
+			continue
+		}
+		approvesSourcesHere := r.IsResolution() && r.Environment == q.Env && r.Sources != ""
+		if !approvesSourcesHere || project.DriftOf(r.Gate) > 0 {
 			continue
 		}
 		if !slices.ContainsFunc(f.Owners.Related, func(l Record) bool { return l.revokes(l.Op, l.Gate, q.Env) && l.Timestamp >= r.Timestamp }) {

@@ -7,18 +7,17 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// Review is one submitted review, principals spelled as in the ledger. On a
-// forge that lists only current approvals, each is an APPROVED review.
+// Review is one submitted review of a pull request. On a forge that lists only current approvals, each has the state
+// APPROVED.
 type Review struct {
 	Principal string
 	State     string // as GitHub's REST API spells it; Forgejo's words are taken too
 	Dismissed bool   // Forgejo's mark; GitHub says it in State
 }
 
-// StandingReviewers are the principals whose last review approves, sorted.
-// Comments and pending reviews say nothing; everything else replaces the
-// reviewer's earlier word, so a yes does not come back when a later no is
-// dismissed.
+// StandingReviewers returns the principals whose last review approves, sorted. Comments and pending reviews are
+// ignored. Any other review replaces the user's earlier one, so an approval does not return when a later request for
+// changes is dismissed.
 func StandingReviewers(reviews []Review) []string {
 	approves := make(map[string]bool)
 	for _, r := range reviews {
@@ -38,42 +37,41 @@ func StandingReviewers(reviews []Review) []string {
 	return out
 }
 
-// ReviewRule is the require-review rule for one gate. Leave it out entirely where
-// the rule is off.
+// ReviewRule has the facts for the require-review setting at one gate. Callers pass nil where the setting is off.
 type ReviewRule struct {
-	// Reviewers are the standing approving reviewers. Nil on a green commit's
-	// own gate, which has no review of its own: only authors are excluded there.
+	// Reviewers are the users whose last review approves. It is nil at a gate after the merge, which has no reviews and
+	// only excludes authors.
 	Reviewers []string
-	// NeedReview: an approver must be among Reviewers.
+	// NeedReview requires each approver to be among Reviewers.
 	NeedReview bool
 	// Authors wrote the change: the pull request's author, every commit's author
 	// and committer, and co-authors, as principals.
 	Authors []string
-	// Unresolved are people who wrote part of the change and whose account is
-	// not known, as written in the commit. While there is one, nobody can be
-	// told apart from them and every approval is refused.
+	// Unresolved are the authors whose account is not known, as the commit spells them. While there is one, any approver
+	// could be that author, so every approval is refused.
 	Unresolved []string
-	// Unrecorded are the commits, shortened, that a green commit carries without a
-	// merge record, which would say who wrote them. While there is one, every
-	// approval is refused.
+	// Unrecorded are the short IDs of included commits that have no merge record to say who wrote them. While there is one,
+	// every approval is refused.
 	Unrecorded []string
 	// Merges each need a quorum of approvers who did not write them. An author of one may approve the others.
 	Merges []cover.Included
 	// Unreviewed are deployed merges that nobody approved. Each needs a quorum of [Verdict.Reviewers] who did not write it.
 	Unreviewed []cover.Included
-	// Carried has, for each member of a plan whose members apply separately, the commits of the Merges that concern it.
+	// Carried lists, by member, the commits of the Merges that it has yet to apply. It is set if members apply separately.
 	// With [Owners.ByMember], the gate then opens for the members whose merges have their quorum.
 	Carried map[string][]string
 }
 
-// lacks describes the members for which a verdict's approvers wrote too much.
+// lacks says, by member, which of its merges has too few approvers other than its authors.
 func (r ReviewRule) lacks(v Verdict) map[string]string {
 	lacks := map[string]string{}
 	for member, commits := range r.Carried {
 		for _, m := range slices.Concat(r.Merges, r.Unreviewed) {
-			concerns, approvers := slices.Contains(commits, m.Commit), Names(v.Counted)
+			concerns := slices.Contains(commits, m.Commit)
+			approvers := Names(v.Counted)
 			if m.Deployed {
-				concerns, approvers = m.Changed(member), v.Reviewers
+				concerns = m.Changed(member)
+				approvers = v.Reviewers
 			}
 			if concerns && !m.ApprovedBy(approvers, v.quorum) {
 				lacks[member] = "its approval by " + strings.Join(approvers, ", ") + " needs another by someone who did not write " + m.Name
@@ -83,7 +81,8 @@ func (r ReviewRule) lacks(v Verdict) map[string]string {
 	return lacks
 }
 
-// MayReview reports whether an approval that the rule refuses for a reason would still count for an unreviewed merge.
+// MayReview reports whether an approval that the review rule refused with a code still counts for one of the Unreviewed
+// merges.
 func (r ReviewRule) MayReview(principal string, refused Code) bool {
 	return reviewsOthers(refused) && slices.ContainsFunc(r.Unreviewed, func(m cover.Included) bool { return m.ApprovedBy([]string{principal}, 1) })
 }
@@ -106,7 +105,7 @@ func (r ReviewRule) check(principal string) Reason {
 	return Reason{}
 }
 
-// Wrote tells that a principal is known to have written part of the change.
+// Wrote reports whether a principal is known to have written part of the change.
 func (r ReviewRule) Wrote(principal string) bool {
 	return containsPrincipal(r.Authors, canonical(principal))
 }
@@ -122,5 +121,5 @@ func containsPrincipal(list []string, who string) bool {
 	return slices.ContainsFunc(list, func(p string) bool { return canonical(p) == who })
 }
 
-// canonical is how principals compare: trimmed, lower-case.
+// canonical returns the form in which principals are compared.
 func canonical(principal string) string { return strings.ToLower(strings.TrimSpace(principal)) }

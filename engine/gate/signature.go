@@ -15,15 +15,15 @@ import (
 const Namespace = "chant-gate"
 
 // Payload returns the bytes that a signature covers: every field that decides what the approval
-// counts for. member is the workspace member whose gate file has the line.
-func (r Record) Payload(member string) ([]byte, error) {
+// counts for. projectName is the workspace project whose gate file has the line.
+func (r Record) Payload(projectName string) ([]byte, error) {
 	lines := []string{r.Op, r.Gate, r.Environment, r.PlanDigest.String() + r.OtherDigest, r.ResolvedBy, r.Timestamp}
 	kind := ""
 	if r.ByAgent() {
 		kind = "agent"
 	}
 	for _, field := range [][2]string{
-		{"relayed-by", r.RelayedBy}, {"sources", r.Sources}, {"head", r.Head}, {"base", r.Base}, {"member", member}, {"kind", kind},
+		{"relayed-by", r.RelayedBy}, {"sources", r.Sources}, {"head", r.Head}, {"base", r.Base}, {"member", projectName}, {"kind", kind},
 		{"waives", r.Waives},
 	} {
 		if field[1] != "" {
@@ -52,8 +52,8 @@ func (r Record) Signature() string {
 
 var forgeAccount = regexp.MustCompile(`^(?:github|gitlab|(?:github|gitlab|forgejo|gitea)@\S+):[^\s:@]+$`)
 
-// CheckIdentity returns why an approval does not meet a rule's signature and attribution
-// requirements, or the zero Reason. key is the fingerprint of the key that validly signed it, or "".
+// CheckIdentity returns why an approval does not meet a gate's signature and attribution settings, or the zero Reason.
+// key is the fingerprint of the key that validly signed it, or "".
 func CheckIdentity(rule project.ApprovalRule, r Record, key string) Reason {
 	who := canonical(r.ResolvedBy)
 	switch {

@@ -15,15 +15,15 @@ import (
 type Facts struct {
 	// Lines are the op's gate file, in file order.
 	Lines []Record
-	// Approvers needs the forge's data for the Candidates only.
+	// Approvers needs the forge's data only for the users that [Candidates] returns.
 	Approvers Approvers
 	// MergedAt is the timestamp of the pull request's merge record. Later approvals do not count.
 	MergedAt string
 	// SignedWith returns the fingerprint of the key that validly signed an approval, or "". If it is
 	// nil, no signature is valid.
 	SignedWith func(Record) string
-	// Confirmed reports whether the forge has confirmed who gave an approval. It is nil on a host that believes
-	// every name, as the command line does.
+	// Confirmed reports whether the forge has confirmed who gave an approval. It is nil where every name is trusted, as on
+	// the command line.
 	Confirmed func(Record) bool
 	// Sources is set to check an earlier decision again: approvals of other sources do not count.
 	Sources string
@@ -52,21 +52,21 @@ type Verdict struct {
 	Open bool
 	// Counted has one approval per person, newest first. All are for the same digest and sources.
 	Counted []Record
-	// Reviewers adds to their names those who approved the same as an author, or without a review.
+	// Reviewers has the names in Counted, plus the users who approved the same plan but are authors or gave no review.
 	Reviewers []string
 	// Partial has the approvals of the plan at a closed gate that needs more of them.
 	Partial []Record
 	// Rejected has the gate's approvals that do not count.
 	Rejected []Rejection
-	// Basis is the approval that the plan is compared with: the newest eligible one of the
-	// digest, or else of any digest. It is nil if there is none, or if a rule is not enforced.
+	// Basis is the approval that the plan is compared with: the newest eligible one of the digest, or else of any digest.
+	// It is nil if there is none, or if the gate has a setting that this version cannot enforce.
 	Basis *Record
 	// Cover is the result of that comparison for Facts.Plan.
 	Cover cover.Report
 	// ByDigest is the decision before sources are compared. It never permits an apply.
 	ByDigest Decision
-	// Missing are the needs that are not met, and Endorsed what meets the others. Lacks describes them
-	// by member, also for those with nothing to apply.
+	// Missing are the unmet needs that keep the gate closed, and Endorsed is what meets the others. Lacks describes the
+	// unmet needs by member, including members with nothing to apply.
 	Missing  []Need
 	Endorsed []Endorsement
 	Lacks    map[string]string
@@ -88,12 +88,12 @@ func (v Verdict) ApprovedBy() []string {
 	return v.withOwners(Names(v.Counted))
 }
 
-// Decide is the one rule for every gate. An approval counts if a person who may approve gave it
-// after the last pending record or revocation, for the plan's digest and sources, and if enough
-// people approved the same.
+// Decide returns the state of a gate for one plan. An approval counts if a person who may approve gave it after the
+// last pending record or revocation, for the plan's digest and sources, and if enough people approved the same.
 func Decide(q Query, f Facts) Verdict {
 	rule := cmp.Or(f.Approvers.Review, &ReviewRule{})
-	q.merges, q.deployed = rule.Merges, rule.Unreviewed
+	q.merges = rule.Merges
+	q.deployed = rule.Unreviewed
 	whole := q.verdict(f)
 	if whole.Open || !f.Owners.ByMember || len(rule.Carried) == 0 {
 		return whole
@@ -117,7 +117,8 @@ func (q Query) verdict(f Facts) Verdict {
 	d := q.undecided(f.Lines)
 	ballots := q.ballots(f)
 	for _, b := range ballots {
-		r, reason := b.Record, b.problem
+		r := b.Record
+		reason := b.problem
 		if !b.void && !q.lacksQuorum(b, ballots) {
 			q.weigh(r, reason.Message, &d)
 		}
@@ -129,7 +130,8 @@ func (q Query) verdict(f Facts) Verdict {
 			continue
 		case q.matches(*r) && !b.void:
 			refused = firstReason(refused, reason)
-		case reason.Code == CodeRevoked && (q.matches(*r) || len(v.Rejected) == 0):
+		case reason.Code != CodeRevoked:
+		case q.matches(*r) || len(v.Rejected) == 0:
 			// The newest approval could have covered this plan even with another digest.
 			revoked = firstReason(revoked, reason)
 		}
@@ -139,7 +141,8 @@ func (q Query) verdict(f Facts) Verdict {
 	mismatch := v.compare(q, f)
 	v.Open = v.Basis != nil && mismatch.Code == ""
 	if v.Open {
-		v.Counted, v.Reviewers = supporters(*v.Basis, ballots), q.reviewers(*v.Basis, ballots)
+		v.Counted = supporters(*v.Basis, ballots)
+		v.Reviewers = q.reviewers(*v.Basis, ballots)
 	} else {
 		v.Partial = q.partial(f, ballots)
 		if len(v.Partial) > 0 {
@@ -225,7 +228,8 @@ func (f Facts) inadmissible(r Record) Reason {
 
 func (q Query) ineligible(r Record, key string, f Facts) Reason {
 	if _, _, ofPull := project.PullOf(q.Op); r.ByMerge() {
-		if !ofPull || !q.Rule.MergeApproves || q.Rule.Signed() || f.Approvers.Review != nil {
+		mergeSuffices := ofPull && q.Rule.MergeApproves
+		if !mergeSuffices || q.Rule.Signed() || f.Approvers.Review != nil {
 			return reasonf(CodeByMerge, "only its merge approved it, and this gate needs a person")
 		}
 		return f.inadmissible(r)
@@ -258,7 +262,8 @@ func (v *Verdict) compare(q Query, f Facts) (reason Reason) {
 	return reason
 }
 
-// includesOwnChange explains a plan that lacks only an approver who wrote none of it.
+// includesOwnChange returns the reason if a plan is uncovered only because its approvers wrote part of it, and
+// otherwise the zero Reason.
 func includesOwnChange(r cover.Report) Reason {
 	uncovered := r.Uncovered()
 	if len(uncovered) == 0 || slices.ContainsFunc(uncovered, func(v cover.Verdict) bool { return v.Code != cover.CodeAuthor }) {
@@ -267,8 +272,7 @@ func includesOwnChange(r cover.Report) Reason {
 	return Reason{Code: CodeAuthor, Message: uncovered[0].Reason}
 }
 
-// checkPlan is Plan.Check. A signed approval is only for the sources that it names, even if the digest
-// shows everything.
+// checkPlan is Plan.Check, but a signed approval counts only for the exact sources that it names.
 func (q Query) checkPlan(p Plan, approval Record) (cover.Report, Reason) {
 	report, reason := p.Check(approval)
 	if reason.Code == "" && q.Rule.Signed() && !p.Has(approval.Sources) {

@@ -4,14 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// DefaultTimeout is how long a pending fact says that a gate waits. Approvals do
-// not expire with it.
+// DefaultTimeout is how long a pending record lists its gate as waiting. Approvals do not expire with it.
 const DefaultTimeout = 48 * time.Hour
 
 // maxSkew bounds how far ahead of the writer's own clock an approval may be
@@ -20,18 +20,15 @@ const maxSkew = 5 * time.Minute
 
 // Reasons a new approval is not written.
 var (
-	// ErrSkew: another writer's clock runs ahead, so the approval's stamp would
-	// lie in the future. Wait until that time, or set the clocks.
+	// ErrSkew means that another writer's clock is ahead, so the approval's timestamp would be in the future.
 	ErrSkew = errors.New("the gate's newest record has a timestamp more than 5 minutes ahead of this clock")
-	// ErrSameOrigin: a model may not approve, over its own channel, what was
-	// driven over that channel.
+	// ErrSameOrigin means that an AI agent tried to approve a run over the channel that started it.
 	ErrSameOrigin = errors.New("the approval comes over the same channel as the run it approves")
 )
 
-// Stamp is the time of the next line of an op's file: now, or a millisecond
-// after the newest line when that is later, so that order in the file and order
-// in time agree. skewed: it lies more than 5 minutes ahead of now, and an
-// approval must not be written; a revocation always is.
+// Stamp returns the timestamp for the next line of a gate file: now, or a millisecond after the newest line if that is
+// later, so that file order and time order agree. skewed reports that it is more than 5 minutes ahead of now. An
+// approval must then not be written, but a revocation always is.
 func Stamp(lines []Record, now time.Time) (stamp time.Time, skewed bool) {
 	stamp = now.UTC().Truncate(time.Millisecond)
 	for _, r := range lines {
@@ -44,8 +41,8 @@ func Stamp(lines []Record, now time.Time) (stamp time.Time, skewed bool) {
 	return stamp, stamp.Sub(now) > maxSkew
 }
 
-// NewPending is the fact that a run reached the gate with q.Digest at q.Now.
-// lines is the op's file. The caller adds RunID and URL when it has them.
+// NewPending returns the record that a run waits at the gate with q.Digest. lines is the op's gate file. The caller
+// adds RunID and URL if it has them.
 func NewPending(q Query, lines []Record, timeout time.Duration, description string) Record {
 	at, _ := Stamp(lines, q.Now)
 	r := Record{
@@ -66,7 +63,7 @@ type Act struct {
 	Account       int64  // its ID on the forge, or 0
 	Note, URL     string // URL of the comment, or absolute http(s) address given
 	Origin        string // cli, forge, mcp or acp
-	// At is when it was made by the forge's clock; zero where no forge says.
+	// At is the forge's time of the comment or review. It is zero for other origins.
 	At time.Time
 }
 
@@ -83,10 +80,8 @@ type Approval struct {
 	Waives, Fingerprints string
 }
 
-// NewResolution is the line that records an approval, unsealed. It is refused when
-// the plan or the approver is not named, when the address is not absolute http(s),
-// when the approval is by a model over the channel it was asked on, and with
-// ErrSkew.
+// NewResolution returns the unsigned line for an approval. It fails if the plan or the approver is missing or the URL
+// is not an absolute http(s) URL, and with ErrSameOrigin or ErrSkew.
 func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	if err := a.check(); err != nil {
 		return Record{}, err
@@ -94,8 +89,8 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	if a.Digest.IsZero() {
 		return Record{}, errors.New("an approval needs a plan: add --plan and the full digest")
 	}
-	standing, _ := standingFact(lines, a.Op, a.Gate, a.Env)
-	same := standing >= 0 && modelAuthored(a.Origin) && lines[standing].Origin == a.Origin
+	standing, _ := lastVoiding(lines, a.Op, a.Gate, a.Env)
+	same := standing >= 0 && isAgentChannel(a.Origin) && lines[standing].Origin == a.Origin
 	if same && !a.AllowSameOrigin {
 		return Record{}, fmt.Errorf("%w (%s): approve over another channel", ErrSameOrigin, a.Origin)
 	}
@@ -104,7 +99,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		return Record{}, fmt.Errorf("%w: its timestamp would be %s; check the clocks, or approve again after that time", ErrSkew, Timestamp(at))
 	}
 	kind := "human"
-	if a.Agent || modelAuthored(a.Origin) {
+	if a.Agent || isAgentChannel(a.Origin) {
 		kind = "agent"
 	}
 	return Record{
@@ -115,10 +110,9 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	}, nil
 }
 
-// NewRevocation is the fact that voids every earlier approval of the gate, for
-// good. It is written whatever stands, and however clocks differ. An empty Env
-// voids in every environment. The standing fact's description and approval block
-// are kept, since they say what the gate asks for.
+// NewRevocation returns the line that permanently voids a gate's earlier approvals. Clock skew never prevents it. An
+// empty Env voids them in every environment. It copies the last pending record's description and approval block,
+// because they say what the gate asks for.
 func NewRevocation(a Act, lines []Record, now time.Time) (Record, error) {
 	if err := a.check(); err != nil {
 		return Record{}, err
@@ -129,8 +123,10 @@ func NewRevocation(a Act, lines []Record, now time.Time) (Record, error) {
 		Timestamp: Timestamp(at), ExpiresAt: Timestamp(at),
 		RevokedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin, ActedAt: a.actedAt(),
 	}
-	if i, _ := standingFact(lines, a.Op, a.Gate, a.Env); i >= 0 {
-		r.PlanDigest, r.Description, r.Approval = lines[i].PlanDigest, lines[i].Description, lines[i].Approval
+	if i, _ := lastVoiding(lines, a.Op, a.Gate, a.Env); i >= 0 {
+		r.PlanDigest = lines[i].PlanDigest
+		r.Description = lines[i].Description
+		r.Approval = lines[i].Approval
 	}
 	return r, nil
 }
@@ -152,7 +148,8 @@ func (a Act) check() error {
 		return nil
 	}
 	u, err := url.Parse(a.URL)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	isHTTP := err == nil && slices.Contains([]string{"http", "https"}, u.Scheme)
+	if !isHTTP || u.Host == "" {
 		return fmt.Errorf("%q is not an absolute http or https URL", a.URL)
 	}
 	return nil
