@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// uncoveredAction returns why the first action that none of the plans showed differs from the first plan's, or "".
+// uncoveredAction finds the first Terraform action that no approved plan showed, and says how it differs from the first
+// approved plan. It returns "" if there is none.
 func uncoveredAction(approved []memberPlan, fresh memberPlan) string {
 	for _, effect := range fresh.SideEffects {
 		if !slices.ContainsFunc(approved, func(p memberPlan) bool { return otherAction(p, fresh, effect) == "" }) {
@@ -21,7 +22,8 @@ func uncoveredAction(approved []memberPlan, fresh memberPlan) string {
 
 func otherAction(then, now memberPlan, effect changeset.SideEffect) string {
 	if !slices.ContainsFunc(then.SideEffects, func(s changeset.SideEffect) bool {
-		return s.Address == effect.Address && s.Type == effect.Type && s.Trigger == effect.Trigger && s.Event == effect.Event
+		sameAction := s.Address == effect.Address && s.Type == effect.Type
+		return sameAction && s.Trigger == effect.Trigger && s.Event == effect.Event
 	}) {
 		return fmt.Sprintf("the action `%s` was not in the approved plan", effect.Address)
 	}
@@ -34,7 +36,8 @@ func otherAction(then, now memberPlan, effect changeset.SideEffect) string {
 		return fmt.Sprintf("it is not known which arguments of `%s` were shown%s", effect.Address, lacksEvidence)
 	}
 	for _, path := range slices.Concat(fresh.paths(), approved.paths()) {
-		shown, planned := approved.attribute(path), fresh.attribute(path)
+		shown := approved.attribute(path)
+		planned := fresh.attribute(path)
 		planned.path = path
 		if reason := uncoveredAttribute(shown, planned, false); reason != "" {
 			return fmt.Sprintf("the action `%s`: %s", effect.Address, reason)
@@ -43,7 +46,7 @@ func otherAction(then, now memberPlan, effect changeset.SideEffect) string {
 	return ""
 }
 
-// arguments returns those of an action as the attributes of a change.
+// arguments returns an action's arguments in the form of a change, so that they can be compared like attributes.
 func (p memberPlan) arguments(effect changeset.SideEffect) (_ change, recorded bool) {
 	for _, a := range cmp.Or(p.evidence, &terraform.Evidence{}).Actions {
 		if a.Address == effect.Address && a.Trigger == effect.Trigger && a.Event == effect.Event {

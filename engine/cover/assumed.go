@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// AssumingUnhidden returns a stored side as if each placeholder hid what an approved plan has in its place.
-// A stored plan has lost its unhidden form, so this is all that a note or an audit can check. It must never decide an apply.
+// AssumingUnhidden fills each "(sensitive)" placeholder of a stored plan with the text that an approved plan has in its
+// place. The real values are not stored, so a note or an audit can do no better. It must never decide an apply.
 func (s Side) AssumingUnhidden(approved ...Side) Side {
 	if s.Doc == nil {
 		return s
@@ -34,6 +34,7 @@ func (s Side) AssumingUnhidden(approved ...Side) Side {
 
 var placeholder = regexp.MustCompile(`\((?:old )?sensitive(?: \d+)?\)`)
 
+// A restorer fills the placeholders of a plan from approved plans.
 type restorer struct {
 	approved []memberPlan
 	restored bool
@@ -114,7 +115,7 @@ func (r *restorer) value(now, then digest.Value) digest.Value {
 	return digest.ObjectOf(fields)
 }
 
-// text returns then if it is now with other text in place of the placeholders, and otherwise now.
+// text returns then if filling in the placeholders of now can give then. Otherwise it returns now.
 func (r *restorer) text(now, then string) string {
 	parts := placeholder.Split(now, -1)
 	if len(parts) < 2 || then == "" || placeholder.MatchString(then) {

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// attribute is a top-level attribute or an output, from the document and the evidence together.
+// attribute is a top-level attribute of a resource, or an output. It combines the plan's document and its evidence.
 type attribute struct {
 	path      string       // "" if neither has it
 	before    digest.Value // without volatile parts
@@ -30,7 +30,9 @@ func (c change) attribute(path string) (a attribute) {
 	}
 	if i := slices.IndexFunc(c.values, func(v terraform.ValueEvidence) bool { return v.Path == path }); i >= 0 {
 		v := c.values[i]
-		a.path, a.after, a.sensitive = path, (value{v.After, v.Unknown}), v.Sensitive
+		a.path = path
+		a.after = value{v.After, v.Unknown}
+		a.sensitive = v.Sensitive
 		if v.Volatile {
 			a.before = withoutEmpty(v.Before)
 		}
@@ -56,7 +58,7 @@ func (c change) paths() (paths []string) {
 	return paths
 }
 
-// String is the new value, for a reason.
+// String returns the new value as messages show it.
 func (a attribute) String() string {
 	if a.sensitive {
 		return "sensitive"
@@ -67,8 +69,9 @@ func (a attribute) String() string {
 	return a.after.String()
 }
 
-// uncoveredAttribute compares an attribute as a whole, so that two changes to it never add up
-// unseen. The rest of a replacement has no old value to compare.
+// uncoveredAttribute returns how an attribute differs from the approved one, or "". It compares the whole value, so
+// that two separately approved edits never add up to a value that nobody saw. compareBefore is false for the second
+// half of a replacement, which has no old value.
 func uncoveredAttribute(then, now attribute, compareBefore bool) string {
 	switch {
 	case now.sensitive || then.sensitive:
@@ -96,7 +99,8 @@ func uncoveredAfter(then, now attribute) string {
 	return otherValue(now.path, then.after, now.after)
 }
 
-// otherSensitivity lets a sensitive value match another, because the code behind it is approved.
+// otherSensitivity reports a value that is sensitive in only one of the plans. Two sensitive values match, because the
+// code that computes them is approved.
 func otherSensitivity(then, now attribute) string {
 	switch {
 	case now.sensitive && !then.sensitive:
@@ -111,8 +115,10 @@ func otherSensitivity(then, now attribute) string {
 func otherValue(path string, then, now value) string {
 	if then.sameShape(now) {
 		for _, key := range now.keysWith(then) {
-			if a, b := then.part(key), now.part(key); !a.covers(b) {
-				return otherValue(path+"."+key, a, b)
+			approved := then.part(key)
+			fresh := now.part(key)
+			if !approved.covers(fresh) {
+				return otherValue(path+"."+key, approved, fresh)
 			}
 		}
 	}
@@ -189,7 +195,7 @@ func shownObject(object string) string {
 	return shown(digest.StringOf(object))
 }
 
-// shown is a value as a reason quotes it: JSON, cut to what a table can hold.
+// shown formats a value for a message, as JSON that is cut to fit a table cell.
 func shown(v digest.Value) string {
 	if v.IsNull() {
 		return "not set"

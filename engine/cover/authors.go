@@ -2,7 +2,7 @@ package cover
 
 import "strings"
 
-// UnknownAuthor starts, in a list of authors, an address that belongs to no known account.
+// UnknownAuthor is the prefix, in a list of authors, of an email address that belongs to no known account.
 const UnknownAuthor = "unresolved:"
 
 // UnknownPusher stands, in a list of authors, for the account behind a direct push if the forge does not name it.

@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// otherCode returns why the fresh code is not approved, or "". newer, if not nil, approves its source.
+// otherCode returns why the fresh plan's code is not approved, or "". newer, if not nil, is a later approval that has
+// the fresh plan's source.
 func (m *Merge) otherCode(then, now memberPlan, newer *Merge) string {
 	switch {
 	case newer != nil || m.approvesSource(then, now):
@@ -30,11 +31,14 @@ func (m *Merge) approvesSource(then, now memberPlan) bool {
 }
 
 func sameSource(then, now memberPlan) bool {
-	return then.source != "" && (then.source == now.source || then.source == now.sourceV1 || slices.Contains(now.sameCode, then.source))
+	if then.source == "" {
+		return false
+	}
+	return then.source == now.source || then.source == now.sourceV1 || slices.Contains(now.sameCode, then.source)
 }
 
-// otherDownload names a module or provider that no approved plan had. An approval from before
-// downloads were recorded is compared by its own hash alone.
+// otherDownload names a downloaded module or provider that no approved plan had, or returns "". An approval without
+// evidence lists no downloads, so only its source hash is compared.
 func (m *Merge) otherDownload(then, now memberPlan, newer *Merge) string {
 	if then.evidence == nil {
 		return ""
@@ -56,8 +60,8 @@ func (m *Merge) otherDownload(then, now memberPlan, newer *Merge) string {
 	return ""
 }
 
-// unseenCode decides for an approval that names no source. It covers only an identical plan that
-// shows everything it does.
+// unseenCode returns why an approval without a source hash does not cover the plan, or "". It covers only an identical
+// plan that shows everything it does.
 func unseenCode(then, now memberPlan) string {
 	switch exact, _ := exactlyEqual(then.Inexact, now.Inexact); {
 	case !exact || !sameDigest(then, now):
@@ -74,7 +78,7 @@ func unseenCode(then, now memberPlan) string {
 	return hidesSomething(now.Part)
 }
 
-// runsCode names the first thing both plans run that no digest tells.
+// runsCode names the first thing that either plan runs and that its digest does not cover, or returns "".
 func runsCode(then, now terraform.RunsCode) string {
 	for _, code := range []terraform.RunsCode{then, now} {
 		switch {
@@ -90,16 +94,15 @@ func runsCode(then, now terraform.RunsCode) string {
 	case !digest.Same(then.ProviderConfig, now.ProviderConfig):
 		return "its provider configuration differs"
 	case !now.ProviderConfig.IsZero():
-		// The digest is over what is written. A region that comes from a variable
-		// or a local is written alike and points elsewhere.
+		// The digest covers the configuration's text. With a region from a variable or a local, the same text can point
+		// elsewhere.
 		return "its provider configuration may evaluate to something else"
 	}
 	return ""
 }
 
-// hidesSomething names the first thing about a plan that its digest does not
-// tell: a value not known or not shown, a read left to the apply, an action
-// whose configuration the document does not hold, a hole, a failed plan.
+// hidesSomething names the first part of a plan that its digest does not cover, or returns "". Examples are an unknown
+// or sensitive value, a read during the apply, and an action.
 func hidesSomething(p changeset.Part) string {
 	switch {
 	case p.Member.Status != changeset.Planned:

@@ -8,25 +8,28 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// A computed value, such as a size, can differ at each refresh. It says nothing about what a replacement or an update does, so
-// the old one is not compared. Only the fresh plan says which values are computed, so this also holds for the
-// approvals of earlier releases.
+// A computed value, such as a size, can differ at each refresh. It says nothing about what a replacement or an update
+// does, so its old value is not compared. The fresh plan alone says which values are computed, so this also works for
+// approvals that do not record them.
 
-// comparedPart returns what is compared of an attribute's old value, in this change or in the approved one.
+// comparedPart returns the part of an attribute's old value that must match: for a replacement or an update, the part
+// that is not computed.
 func (c change) comparedPart(path string, before digest.Value) digest.Value {
-	// A version that has moved is the only sign that an update overwrites a sensitive value which someone has changed.
+	// A computed version number can be the only sign that an update overwrites a sensitive value that someone has changed.
 	overwritesUnseen := slices.ContainsFunc(c.Attributes, func(a changeset.Attribute) bool { return a.Sensitive && !c.hashed[a.Path].exists() })
-	if c.Action != changeset.Replace && (c.Action != changeset.Update || overwritesUnseen) {
+	ignoresComputed := c.Action == changeset.Update && !overwritesUnseen
+	if c.Action != changeset.Replace && !ignoresComputed {
 		return before
 	}
 	return terraform.WithoutComputed(c.computed, path, before)
 }
 
-// sameStableValues reports whether two replacements are of an object without an ID that differs only in computed values.
+// sameStableValues reports whether two replacements act on the same object, for a resource without an ID. Its values
+// other than computed ones identify it.
 func sameStableValues(then, now change) bool { return now.stable != "" && then.stable == now.stable }
 
-// Refreshed reports whether fresh is the approved plan again, with changes whose computed values may have moved.
-// Its digest then differs, although neither plan has a change that the other lacks.
+// Refreshed reports whether fresh has the same changes as approved, and at most other computed values. Those change the
+// digest, although neither plan has a change that the other lacks.
 func Refreshed(approved, fresh Side) bool {
 	if approved.Doc == nil || !fresh.hasResource(isComputed) || len(approved.Doc.Members) != len(fresh.Doc.Members) {
 		return false
@@ -37,12 +40,15 @@ func Refreshed(approved, fresh Side) bool {
 	return !slices.ContainsFunc(fresh.Doc.Members, func(m changeset.Member) bool {
 		then := approved.plan(m.Member)
 		now := fresh.plan(m.Member)
-		return !sameSource(then, now) || !slices.Equal(approved.ChangedInputs(m.Member), fresh.ChangedInputs(m.Member)) ||
-			!coversAgain(approved, fresh, m.Member) || !coversAgain(fresh, approved, m.Member)
+		if !sameSource(then, now) || !slices.Equal(approved.ChangedInputs(m.Member), fresh.ChangedInputs(m.Member)) {
+			return true
+		}
+		return !coversAgain(approved, fresh, m.Member) || !coversAgain(fresh, approved, m.Member)
 	})
 }
 
-// coversAgain also accepts a member that waits for an input and is otherwise the same, because a round decides it.
+// coversAgain is PlanCoveredBy, but also accepts an unchanged member that waits for an upstream output. That member is
+// planned and approved again during the apply.
 func coversAgain(a, b Side, member string) bool {
 	if a.plan(member).Member.ReadsUnknown() && a.Fingerprint(member) != "" {
 		return a.Fingerprint(member) == b.Fingerprint(member)
@@ -82,8 +88,8 @@ func (s Side) withResources(edit func(member string, r *terraform.ResourceEviden
 	})
 }
 
-// withoutComputed returns the evidence that a hash binds. The rest is the provider's schema, which is read only
-// from the fresh plan.
+// withoutComputed drops the lists of computed attributes before the evidence is hashed. They come from the provider's
+// schema, and only those of the fresh plan are read.
 func (s Side) withoutComputed() Side {
 	if !s.hasResource(isComputed) {
 		return s
@@ -91,7 +97,7 @@ func (s Side) withoutComputed() Side {
 	return s.withResources(func(_ string, r *terraform.ResourceEvidence) { r.Computed = digest.Value{} })
 }
 
-// withoutStable returns the evidence as earlier releases had it.
+// withoutStable drops ResourceEvidence.Stable, which the hashes in older approvals do not include.
 func (s Side) withoutStable() Side {
 	if !s.hasResource(isStable) {
 		return s

@@ -1,6 +1,17 @@
-// Package cover decides whether approved plans cover a fresh one. A member is covered if it has
-// approved code, approved effects and eligible approvers. [Decide] is the rule, and the other
-// functions call it. Whether an approval is valid is decided by package gate.
+// Package cover decides whether a fresh plan may apply under approvals that were given for earlier plans. A member is
+// covered if it has approved code, approved effects and eligible approvers. Start at [Decide]. Package gate decides
+// whether an approval is valid in the first place.
+//
+// It uses these terms:
+//
+//   - A member is one root or step in a plan. An entry is its planned change to one resource.
+//   - A [Side] is one of the two plans in a comparison. In the code, "then" is the approved one and "now" the fresh one.
+//   - A member's source is the hash of the files and settings that it was planned from.
+//   - Evidence is what chant stores beside a plan for this comparison, such as object IDs and hashes of hidden values.
+//   - Effects are the changes to resources and outputs, and the Terraform actions, that a plan shows.
+//   - A hole is a part that cannot be planned yet, such as a root that reads an unknown upstream output.
+//   - An overlay has the planned values of upstream outputs, with which a root is planned before they are applied.
+//   - A gate is a point where a run waits for an approval. A hold stops a root although it may be approved.
 package cover
 
 import (
@@ -19,21 +30,23 @@ type Merge struct {
 	Commit   string
 	Op, Gate string
 	Digest   digest.Digest // what was approved
-	// Revoked reports that the approval is not valid, and Invalid says why. It covers nothing, and
-	// still hides older approvals, so that a revocation never covers more.
+	// Revoked reports that the approval is not valid, and Invalid says why. It covers nothing, but older approvals are
+	// still not used in its place, so that revoking can never allow more.
 	Revoked bool
 	Invalid string
-	// AtGate marks the plan of an earlier green commit's gate. It hides no other approval.
+	// AtGate marks a plan that was approved after the merge, at the gate of an earlier commit. If it does not cover a
+	// member, older approvals are still tried.
 	AtGate bool
 	// Partial marks the approval of one person, which counts only towards a quorum.
 	Partial bool
 	// History explains, by member, a source that is not the approved one.
 	History map[string]History
-	// Held says by member why an apply was stopped after this approval was given.
+	// Held says, by member, which hold stopped it after this approval was given.
 	Held map[string]string
 	// Lacks says by member which owner, waiver or approval of other code this plan lacks.
 	Lacks map[string]string
-	// Unwaived describes, by their IDs, denials that lack a waiver and are not in Lacks. They stop only a plan that has them too.
+	// Unwaived describes, by finding ID, the policy denials that lack a waiver. Unlike Lacks, they stop only a fresh plan
+	// with the same denial.
 	Unwaived map[string]string
 	// Owners has, by member, those who approved as its owners. They need not be among the Approvers.
 	Owners map[string][]string
@@ -42,9 +55,9 @@ type Merge struct {
 	Includes  []Included
 	Approvers []string
 	Quorum    int
-	// Reviewers count for a Deployed merge; see gate.Verdict.
+	// Reviewers take the place of Approvers for an included merge that is Deployed; see gate.Verdict.
 	Reviewers []string
-	// Timestamp is the approval's, and OnTopOf has the commits whose changes the plan shows too.
+	// Timestamp is the time of the approval. OnTopOf lists the earlier commits whose unapplied changes the plan also shows.
 	Timestamp string
 	OnTopOf   []string
 	// Base is the commit of the branch that the plan was made on.
@@ -55,7 +68,7 @@ type Merge struct {
 	Side
 
 	older []*Merge // the plans that add up with this one
-	// lapsed are the members whose Lacks come from LoseReliance.
+	// lapsed are the members that LoseReliance added to Lacks.
 	lapsed []string
 }
 
@@ -65,11 +78,12 @@ type Included struct {
 	Commit  string
 	Authors []string
 	Members []string // those whose inputs it changed; nil means any
-	// Deployed reports that it had nothing to apply, and that its members have passed it.
+	// Deployed reports that the merge had nothing to apply, so its roots moved past it without an approval.
 	Deployed bool
-	// Cleared are those of Authors who count all the same, because the merge has its own valid approval.
+	// Cleared are the Authors who still count as approvers, because the merge has a valid approval of its own.
 	Cleared []string
-	// Needs has the keys of the owners and waivers that its own plan needed. It is nil if they are not known.
+	// Needs identifies the owners and waivers that the merge's own plan needed; see gate.NeedKeys. It is nil if they are
+	// not known.
 	Needs []string
 }
 
@@ -78,8 +92,8 @@ func (i Included) Changed(member string) bool {
 	return i.Members == nil || slices.Contains(i.Members, member)
 }
 
-// ApprovedBy reports whether a quorum of the approvers, and at least one, did not write the merge.
-// Any of them could have, while an author is Unknown.
+// ApprovedBy reports whether at least quorum of the approvers, and at least one, did not write the merge. It is false
+// while an author is unknown, because any approver could be that author.
 func (i Included) ApprovedBy(approvers []string, quorum int) bool {
 	outsiders := slices.DeleteFunc(slices.Clone(approvers), func(approver string) bool {
 		same := func(author string) bool { return strings.EqualFold(author, approver) }
@@ -140,13 +154,19 @@ func decideMember(approved []*Merge, unreadable *Merge, now memberPlan) Verdict 
 	for _, m := range approved {
 		then := m.plan(now.Member.Member)
 		v := m.judge(then, now, code)
-		if v.Status == Covered || !m.AtGate && !then.idle() {
+		if v.Status == Covered {
 			return v
+		}
+		if !m.AtGate && !then.idle() {
+			return v // the newest merge with changes decides
 		}
 		if newest.Status == "" {
 			newest = v
 		}
-		if code == nil && then.idle() && m.objection(now.Member.Member).Status == "" && m.approvesSource(then, now) {
+		if code != nil || !then.idle() {
+			continue
+		}
+		if m.objection(now.Member.Member).Status == "" && m.approvesSource(then, now) {
 			code = m
 		}
 	}
@@ -224,7 +244,7 @@ func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	return ByApproved(approved, fresh, nothing)
 }
 
-// ByApproved is Decide for one valid approval that is not a merge's.
+// ByApproved is Decide for a single approved plan, whose approval the caller has already checked.
 func ByApproved(approved, fresh Side, nothing map[string]bool) Report {
 	return decideOne(Merge{Side: approved}, fresh, nothing)
 }
@@ -248,17 +268,21 @@ func PlanCoveredBy(approved, fresh Side, member string) (ok bool, reason string)
 		return true, ""
 	}
 	only := *fresh.Doc
-	only.Members, fresh.Doc = []changeset.Member{m}, &only
+	only.Members = []changeset.Member{m}
+	fresh.Doc = &only
 	v := ByApproved(approved, fresh, nil).Members[0]
 	return v.Status == Covered, v.Reason
 }
 
-// Nothing reports that there is nothing to apply for a member. The planner's own
-// word is needed, since a plan may change outputs alone; a caller that knows of an
-// unknown input of the member passes false.
+// Nothing reports whether a member has nothing to apply. It needs the planning tool's own answer, because a plan that
+// changes only outputs has no entries. Pass false for a member that waits for an upstream output.
 func Nothing(doc *changeset.Document, member string, plannerSaysNothing bool) bool {
 	m, ok := doc.Member(member)
-	if !ok || !plannerSaysNothing || m.Status != changeset.Planned || m.PlanDigest == nil || m.Provisional || len(m.Holes) > 0 {
+	if !ok || !plannerSaysNothing {
+		return false
+	}
+	planned := m.Status == changeset.Planned && m.PlanDigest != nil
+	if !planned || m.Provisional || len(m.Holes) > 0 {
 		return false
 	}
 	if len(doc.SideEffectsOf(member)) > 0 {
@@ -267,8 +291,10 @@ func Nothing(doc *changeset.Document, member string, plannerSaysNothing bool) bo
 	return !slices.ContainsFunc(doc.EntriesOf(member), changes)
 }
 
-// changes reports that an entry needs an approval: everything but reads and
-// no-ops, and those too when they import.
+// changes reports whether an entry needs an approval. Reads and no-ops need one only if they import.
 func changes(e changeset.Entry) bool {
-	return e.Importing || e.Action != changeset.Read && e.Action != changeset.NoOp
+	if e.Importing {
+		return true
+	}
+	return e.Action != changeset.Read && e.Action != changeset.NoOp
 }

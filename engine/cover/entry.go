@@ -20,9 +20,11 @@ type change struct {
 	// computed and stable are as in terraform.ResourceEvidence.
 	computed digest.Value
 	stable   string
-	// hasEvidence is that of the whole plan: an entry whose document shows everything has no values.
+	// hasEvidence and attempted describe the whole plan. Empty values do not mean that evidence is missing: the document
+	// may show everything.
 	hasEvidence, attempted bool
-	// created identifies the object that its apply made. earlier are the changes at its address that applied first.
+	// created is the hash of the object that applying this change created. earlier are the changes to the same address by
+	// merges that applied first.
 	created string
 	earlier []change
 }
@@ -38,7 +40,8 @@ func (p memberPlan) changes() map[address]change {
 	}
 	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
 		if c, found := all[address{r.Address, r.Deposed}]; found {
-			c.object, c.values = r.Object, r.Values
+			c.object = r.Object
+			c.values = r.Values
 			c.computed = r.Computed
 			c.stable = r.Stable
 			all[address{r.Address, r.Deposed}] = c
@@ -55,8 +58,8 @@ func (p memberPlan) changes() map[address]change {
 	return all
 }
 
-// uncoveredEntry returns why the first change that none of the plans covers differs from the first
-// plan's, or "".
+// uncoveredEntry finds the first change that no approved plan covers, and says how it differs from the first approved
+// plan. It returns "" if there is none.
 func uncoveredEntry(approved []memberPlan, fresh memberPlan) string {
 	var shown []map[address]change
 	for _, p := range approved {
@@ -88,9 +91,9 @@ func (c change) notAmong(approved map[address]change) string {
 	return uncoveredChange(then, c)
 }
 
-// remainder reports whether a change is what a started replacement leaves to do: the create after
+// finishesReplacement reports whether a change is what a started replacement leaves to do: the create after
 // its destroy, or the destroy of the deposed object after its create.
-func remainder(then, now change) bool {
+func finishesReplacement(then, now change) bool {
 	if then.Action != changeset.Replace || !then.attempted {
 		return false
 	}
@@ -102,31 +105,31 @@ func remainder(then, now change) bool {
 
 // uncoveredChange compares one change with the approved one at its address.
 func uncoveredChange(then, now change) string {
-	half := remainder(then, now)
+	secondHalf := finishesReplacement(then, now)
 	switch {
 	case then.Type != now.Type || then.Lexicon != now.Lexicon || then.Planner != now.Planner:
 		return fmt.Sprintf("it is %s of %s now, and was %s of %s when approved", now.Type, now.Planner, then.Type, then.Planner)
-	case then.Action != now.Action && !half:
+	case then.Action != now.Action && !secondHalf:
 		return fmt.Sprintf("%s now, %s was approved", now.Action, then.Action)
 	case now.Forgets() && !then.Forgets():
 		return "the old object is forgotten now, and its destroy was approved"
 	case then.Forgets() && now.Destroys():
 		return "the old object is destroyed now, and it was approved to remain"
-	case then.Deposed != now.Deposed && !half:
+	case then.Deposed != now.Deposed && !secondHalf:
 		return "the delete of a deposed object was not in the approved plan"
 	case now.Importing && !then.Importing:
 		return "an import was not in the approved plan"
-	case !half && rank(now.Disruption) > rank(then.Disruption):
+	case !secondHalf && disruptionRank(now.Disruption) > disruptionRank(then.Disruption):
 		return fmt.Sprintf("the %s is %s now, %s was approved", now.Action, shownDisruption(now.Entry), shownDisruption(then.Entry))
 	case now.Region != then.Region && now.Region != "" && then.Region != "":
 		return fmt.Sprintf("in region %s now, %s was approved", now.Region, then.Region)
 	case now.Scope != then.Scope:
 		return fmt.Sprintf("in %q now, %q was approved", now.Scope, then.Scope)
 	}
-	return cmp.Or(otherHiddenRegion(then, now), otherObject(then, now), uncoveredAttributes(then, now, half))
+	return cmp.Or(otherHiddenRegion(then, now), otherObject(then, now), uncoveredAttributes(then, now, secondHalf))
 }
 
-// lacksEvidence ends the reason for a difference that an earlier release's approval cannot rule out.
+// lacksEvidence ends a reason if the approval was stored without the evidence that the comparison needs.
 const lacksEvidence = ", because an earlier version of chant stored the approval"
 
 func otherObject(then, now change) string {
@@ -140,7 +143,9 @@ func otherObject(then, now change) string {
 	if approved == "" && now.hasEvidence && !then.hasEvidence {
 		// The document has the ID of a replaced object, and the old values of an updated one.
 		approved, _ = then.attribute("id").before.Text()
-		if approved == "" && now.object != "" && (now.Action != changeset.Update && now.Action != changeset.Replace || now.Importing) {
+		showsOldValues := now.Action == changeset.Update || now.Action == changeset.Replace
+		needsID := !showsOldValues || now.Importing
+		if approved == "" && now.object != "" && needsID {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
@@ -153,19 +158,22 @@ func otherObject(then, now change) string {
 	return ""
 }
 
-func uncoveredAttributes(then, now change, half bool) string {
+func uncoveredAttributes(then, now change, secondHalf bool) string {
 	for _, a := range now.Attributes {
-		approved, fresh := then.attribute(a.Path), now.attribute(a.Path)
+		approved := then.attribute(a.Path)
+		fresh := now.attribute(a.Path)
+		retainedByReplacement := secondHalf && approved.path != ""
+		onlyFreshHasEvidence := now.hasEvidence && !then.hasEvidence
 		switch {
-		case !approved.written && (!half || approved.path == ""):
+		case !approved.written && !retainedByReplacement:
 			return fmt.Sprintf("`%s` is %s now, and the approved plan did not write it", a.Path, fresh)
-		case now.hasEvidence && !then.hasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
+		case onlyFreshHasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
 			return fmt.Sprintf("it is not known which parts of `%s` were shown%s", a.Path, lacksEvidence)
 		}
 		approved = then.afterEarlier(approved, fresh)
 		approved.before = now.comparedPart(a.Path, approved.before)
 		fresh.before = now.comparedPart(a.Path, fresh.before)
-		if reason := uncoveredAttribute(approved, fresh, !half); reason != "" {
+		if reason := uncoveredAttribute(approved, fresh, !secondHalf); reason != "" {
 			return reason
 		}
 	}
@@ -180,8 +188,8 @@ func uncoveredAttributes(then, now change, half bool) string {
 	return ""
 }
 
-// rank orders disruptions from mild to harsh. One nobody can name is harshest.
-func rank(disruption string) int {
+// disruptionRank orders disruptions from mild to harsh. An unknown one is the harshest.
+func disruptionRank(disruption string) int {
 	switch disruption {
 	case "":
 		return 0

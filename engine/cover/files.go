@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// changedKey has the changed inputs in Side.Evidence. No member can have this name, so they are part of the
-// hash that an approval names, and of no member's fingerprint: they differ from gate to gate for one plan.
+// changedKey is the key of the changed inputs in Side.Evidence. No member can have this name, so they count towards the
+// plan's hash but not towards a member's fingerprint, which must be the same at every gate.
 const changedKey = "(changed inputs)"
 
 // ChangedInputs returns the inputs of a member that the plan's change edits, adds or deletes. They are
@@ -26,7 +26,8 @@ func (s Side) WithChangedInputs(changed map[string][]string) Side {
 	}
 	evidence := map[string]*terraform.Evidence{}
 	maps.Copy(evidence, s.Evidence)
-	if evidence[changedKey] = (&terraform.Evidence{Changed: changed}); len(changed) == 0 {
+	evidence[changedKey] = &terraform.Evidence{Changed: changed}
+	if len(changed) == 0 {
 		delete(evidence, changedKey)
 	}
 	s.Evidence = evidence

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// Applied is the plan of a merge that a later plan showed too, and that may have applied since.
+// Applied is the plan of an earlier merge whose changes a later plan also showed, and that may have been applied since.
 type Applied struct {
 	Side
 	// Created has, by address, the [terraform.ObjectHash] of each object that its apply created.
@@ -26,8 +26,8 @@ func (m *Merge) appliedPlans(member string) (plans []memberPlan) {
 	return plans
 }
 
-// followsUp reports whether a change is the in-place update that remains of an approved change, now
-// that some of the earlier ones at its address have applied.
+// followsUp reports whether now is the in-place update that is left of an approved change, after an earlier merge has
+// applied its own change to the same resource.
 func followsUp(then, now change) bool {
 	if now.Action != changeset.Update || len(then.earlier) == 0 {
 		return false
@@ -36,7 +36,9 @@ func followsUp(then, now change) bool {
 		if !slices.ContainsFunc(then.earlier, func(first change) bool { return first.Action == then.Action && first.made(now) }) {
 			return false
 		}
-		then.Action, then.Disruption, then.object = now.Action, now.Disruption, now.object
+		then.Action = now.Action
+		then.Disruption = now.Disruption
+		then.object = now.object
 		then.hashed = withObjectOf(then.hashed, now.hashed)
 	}
 	return uncoveredChange(then, now) == ""
@@ -48,11 +50,15 @@ func (c change) made(later change) bool {
 	return c.created != "" && slices.Contains(names, c.created)
 }
 
-// afterEarlier returns an attribute of an approved change with the fresh old value, if an earlier change has turned
-// its own into that.
+// afterEarlier returns the approved attribute with the fresh plan's old value, if applying an earlier merge explains
+// why the old value has changed. Otherwise it returns then.
 func (c change) afterEarlier(then, now attribute) attribute {
 	for _, earlier := range c.earlier {
-		if a := earlier.attribute(now.path); a.written && !a.sensitive && sameBefore(a, then) && coversAfter(a, now.oldAsNew()) {
+		a := earlier.attribute(now.path)
+		if !a.written || a.sensitive {
+			continue
+		}
+		if sameBefore(a, then) && coversAfter(a, now.oldAsNew()) {
 			return then.withBeforeOf(now)
 		}
 	}

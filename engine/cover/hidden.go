@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// hashed lets a value be compared that chant hides in one of two plans. It is zero for a value that has no hash.
+// hashed has the hashes of a value that chant hides, so that two plans can be compared without it. It is zero for a
+// value that has no hash.
 type hashed struct {
 	terraform.HashedValue
 
@@ -17,7 +18,7 @@ type hashed struct {
 	plan *digest.Digest
 }
 
-// The hashed values of a change that say which object it acts on.
+// The paths of the hashed values that identify the object of a change.
 const (
 	objectPath = ""
 	regionPath = "region"
@@ -40,7 +41,8 @@ func (p memberPlan) hashes() map[address]map[string]hashed {
 	return all
 }
 
-// with adds a value's hashes. A value that has them is not one that Terraform marks, so it is compared.
+// with returns the attribute with its hashes. A hashed value was hidden by chant and not marked sensitive by Terraform,
+// so it must be compared.
 func (a attribute) with(h hashed) attribute {
 	if !h.exists() {
 		return a
@@ -75,8 +77,9 @@ func sameBefore(then, now attribute) bool {
 }
 
 func coversAfter(then, now attribute) bool {
+	nowComparable := then.after.isUnknown() || !now.hashed.HidesAfter
 	switch {
-	case !then.hashed.HidesAfter && (then.after.isUnknown() || !now.hashed.HidesAfter):
+	case !then.hashed.HidesAfter && nowComparable:
 		return then.after.covers(now.after)
 	case sharesKey(then.hashed, now.hashed):
 		return then.hashed.After == now.hashed.After
@@ -109,7 +112,7 @@ func withObjectOf(own, other map[string]hashed) map[string]hashed {
 	return all
 }
 
-// needsKey ends the reason for a value that a host with a key could have compared.
+// needsKey ends the reason for a hidden value that could be compared if CHANT_COMPARE_KEY were set.
 const needsKey = " without a key; give the jobs that plan and apply the same CHANT_COMPARE_KEY"
 
 // otherHidden says why a hidden value is not known to be the approved one.
@@ -132,8 +135,10 @@ func otherHiddenObject(then, now change) string {
 
 // otherHiddenRegion compares the region of an existing object, if one of the entries does not show it.
 func otherHiddenRegion(then, now change) string {
-	approved, fresh := then.hashed[regionPath], now.hashed[regionPath]
-	if now.Action == changeset.Create || !approved.HidesBefore && !fresh.HidesBefore || sameHiddenBefore(approved, fresh) {
+	approved := then.hashed[regionPath]
+	fresh := now.hashed[regionPath]
+	hidden := approved.HidesBefore || fresh.HidesBefore
+	if now.Action == changeset.Create || !hidden || sameHiddenBefore(approved, fresh) {
 		return ""
 	}
 	return otherHidden("the region", approved, fresh)
@@ -161,7 +166,8 @@ func (p memberPlan) unshownInput(name string) (_ terraform.Input, found bool) {
 	return terraform.Input{}, false
 }
 
-// approvesInput accepts an input without a hash only under an approval at the gate, unless the fresh plan is a preview.
+// approvesInput reports whether this plan had the same value of an input that plans do not show. An input without a
+// hash cannot be compared: a preview accepts it, but an apply needs an approval that was given at its gate.
 func (p memberPlan) approvesInput(in terraform.Input, now *terraform.Evidence) bool {
 	then, found := p.unshownInput(in.Name)
 	switch {
@@ -172,7 +178,8 @@ func (p memberPlan) approvesInput(in terraform.Input, now *terraform.Evidence) b
 	case in.Unknown:
 		return false
 	case in.Hash == "":
-		return !now.AtGate || p.evidence.AtGate && then.Hash == ""
+		approvedAtGate := p.evidence.AtGate && then.Hash == ""
+		return !now.AtGate || approvedAtGate
 	}
 	return then.Hash == in.Hash
 }

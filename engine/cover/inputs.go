@@ -28,8 +28,8 @@ func (p memberPlan) input(name string) string {
 	return p.inputs[name]
 }
 
-// otherInputs names an output that one of the plans took from its upstream's plan, and whose present value no approved
-// plan had. Equal changes prove nothing then, because the value may feed a provider or a provisioner.
+// otherInputs names an overlaid upstream output whose current value no approved plan had, or returns "". Equal changes
+// prove nothing then, because the value may feed a provider or a provisioner.
 func otherInputs(then, now memberPlan, pending []memberPlan) string {
 	approved := append([]memberPlan{then}, pending...)
 	bound := map[string]bool{}
@@ -56,8 +56,9 @@ func otherInputs(then, now memberPlan, pending []memberPlan) string {
 	return ""
 }
 
-// showingInputs returns the valid approvals that were made with a present value which the used ones lack. A later
-// pull request of a reader is planned on the applied state, so it does not show what an unapplied output changes.
+// showingInputs returns the further valid approvals whose overlay has the current value of an upstream output that the
+// used ones lack. They are needed because a later pull request is planned on the applied state, and so does not show
+// what an unapplied output changes.
 func showingInputs(approved, used []*Merge, now memberPlan) (more []*Merge) {
 	member := now.Member.Member
 	for _, m := range approved {
@@ -71,7 +72,7 @@ func showingInputs(approved, used []*Merge, now memberPlan) (more []*Merge) {
 	return more
 }
 
-// fillsHoleOf reports whether the plan has an overlay where an earlier one was a hole.
+// fillsHoleOf reports whether this plan has upstream values that were still unknown in the earlier plan.
 func (p memberPlan) fillsHoleOf(earlier memberPlan) bool {
 	return len(p.overlay()) > 0 && earlier.Member.ReadsUnknown()
 }

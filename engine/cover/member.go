@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// otherEffects returns the first effect of the fresh plan that was not approved, or "". Effects
-// that a pending plan shows are left to that plan.
+// otherEffects describes the first effect of the fresh plan that was not approved, or returns "". It also accepts the
+// effects of pending, the approved plans that apply first.
 func otherEffects(then, now memberPlan, pending []memberPlan) string {
 	if reason := cmp.Or(otherInputs(then, now, pending), otherUnshownInput(append([]memberPlan{then}, pending...), now)); reason != "" {
 		return reason
@@ -18,7 +18,7 @@ func otherEffects(then, now memberPlan, pending []memberPlan) string {
 	if reason != "" && now.unhidden != nil && otherShownEffects(then, now.beforeHiding(), pending) == "" {
 		return ""
 	}
-	return reason // never that of the unhidden plan, which could quote a secret
+	return reason // never the unhidden plan's reason, which could quote a secret
 }
 
 func otherShownEffects(then, now memberPlan, pending []memberPlan) string {
@@ -39,11 +39,13 @@ func otherShownEffects(then, now memberPlan, pending []memberPlan) string {
 }
 
 func sameDigest(then, now memberPlan) bool {
-	a, b := then.Member.PlanDigest, now.Member.PlanDigest
+	a := then.Member.PlanDigest
+	b := now.Member.PlanDigest
 	return a != nil && b != nil && digest.Same(*a, *b)
 }
 
-// notComparable rules out a plan that failed, is a preview on mock values, or waits for an input.
+// notComparable returns why two plans of a member cannot be compared, or "": one failed, was made with mock values, or
+// waits for an upstream output.
 func notComparable(then, now changeset.Member) string {
 	switch {
 	case now.Status != changeset.Planned:
@@ -77,8 +79,8 @@ func plannedBy(m changeset.Member) string {
 	return fmt.Sprintf("%s into %s", m.Planner, m.Scope)
 }
 
-// exactlyEqual compares the numbers no digest holds exactly. exact: there are
-// none, or all are known and equal. A reason means that known ones differ.
+// exactlyEqual compares the numbers that a digest rounds. exact reports that there are none, or that all are visible
+// and equal. reason is set if they differ.
 func exactlyEqual(then, now []changeset.Inexact) (exact bool, reason string) {
 	exact = true
 	index := make(map[changeset.Inexact]bool, len(then))

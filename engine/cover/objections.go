@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// Objections returns those against a member's plan.
+// Objections returns the policy denials of a member's plan, and its changes to owner rules and policies.
 func (s Side) Objections(member string) []terraform.Objection {
 	if e := s.Evidence[member]; e != nil {
 		return e.Objections
@@ -25,8 +25,8 @@ func (s Side) WithoutDenials() Side {
 	})
 }
 
-// unwaived refuses the first objection against a fresh plan that no approved plan answers, or returns the zero Verdict.
-// code, which may be nil, approves its source.
+// unwaived refuses the fresh plan if it has an objection that was not waived in an approved plan, and otherwise returns
+// the zero Verdict. code, which may be nil, is a newer approval of its source.
 func (m *Merge) unwaived(now memberPlan, code *Merge) Verdict {
 	if now.evidence == nil {
 		return Verdict{}
@@ -36,7 +36,10 @@ func (m *Merge) unwaived(now memberPlan, code *Merge) Verdict {
 	used := append(slices.Clip(plans), code)
 	for _, o := range now.evidence.Objections {
 		answers := func(p *Merge) bool {
-			return slices.ContainsFunc(p.Objections(member), o.Equal) && (o.Change || len(plans) == 1 || p.coversAlone(now))
+			if !slices.ContainsFunc(p.Objections(member), o.Equal) {
+				return false
+			}
+			return o.Change || len(plans) == 1 || p.coversAlone(now)
 		}
 		lacking := slices.IndexFunc(used, func(p *Merge) bool { return p != nil && p.Unwaived[o.ID(member)] != "" })
 		switch {

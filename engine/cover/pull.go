@@ -34,8 +34,8 @@ func (h History) AllApproved() bool {
 	return h.OwnChangesApproved && !slices.ContainsFunc(h.Others, func(o Other) bool { return o.Approved == nil })
 }
 
-// downloads returns the modules and providers that the other approvals had. One without evidence
-// approves those that its code pins.
+// downloads returns the modules and providers that the approvals of the other changes had. An approval without evidence
+// is taken to have those that the code pins.
 func (h History) downloads(now memberPlan) (all []terraform.Download) {
 	for _, o := range h.Others {
 		if o.Evidence != nil {
@@ -58,13 +58,13 @@ func (h History) pending(member string) (plans []memberPlan) {
 	return plans
 }
 
-// Pull is how an approval of a pull request relates to a later plan of it.
+// Pull says how far the approval of a pull request covers a later plan of it.
 type Pull struct {
 	Report
 
-	// Sources are those of the later plan that count as approved, by member.
+	// Sources has, by member, the later plan's sources that count as approved.
 	Sources map[string]string
-	// Downloads are those of the later plan that only other approvals had, by member.
+	// Downloads has, by member, the later plan's modules and providers that only other approvals had.
 	Downloads map[string][]terraform.Download
 	// Behind lists the members that are covered only once pending changes have been applied.
 	Behind []string
@@ -72,9 +72,14 @@ type Pull struct {
 	Joint bool
 }
 
-// Counts reports whether the approval is recorded with a merge that has the later plan.
-// The apply still compares its own plan with the approved one.
-func (p Pull) Counts() bool { return p.Complete() && (len(p.Sources) > 0 || p.coversAny()) }
+// Counts reports whether the approval still holds if the pull request is merged with the later plan. The apply still
+// compares its own plan with the approved one.
+func (p Pull) Counts() bool {
+	if !p.Complete() {
+		return false
+	}
+	return len(p.Sources) > 0 || p.coversAny()
+}
 
 func (p Pull) coversAny() bool {
 	return slices.ContainsFunc(p.Members, func(v Verdict) bool { return v.Status == Covered })
@@ -85,7 +90,8 @@ func (p Pull) CoveredPart() Pull {
 	if !p.coversAny() {
 		return p
 	}
-	p.Sources, p.Downloads = maps.Clone(p.Sources), maps.Clone(p.Downloads)
+	p.Sources = maps.Clone(p.Sources)
+	p.Downloads = maps.Clone(p.Downloads)
 	for _, v := range p.Uncovered() {
 		delete(p.Sources, v.Member)
 		delete(p.Downloads, v.Member)
@@ -94,12 +100,13 @@ func (p Pull) CoveredPart() Pull {
 	return p
 }
 
-// ForPull is Decide for a later plan of an approved pull request. Members that wait for a value get
-// no verdict, because a round decides them.
+// ForPull is Decide for a later plan of an approved pull request. Members that wait for an upstream output get no
+// verdict, because they are approved during the apply.
 func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
 	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}, Joint: len(approved.Includes) > 0}
 	for _, v := range decideOne(approved, fresh, nothing).Members {
-		then, now := approved.plan(v.Member), fresh.plan(v.Member)
+		then := approved.plan(v.Member)
+		now := fresh.plan(v.Member)
 		if then.Member.Member != "" && approved.Lacks[v.Member] == "" && approved.approvesSource(then, now) {
 			p.Sources[v.Member] = now.source
 			for _, d := range approved.History[v.Member].downloads(now) {
@@ -138,8 +145,8 @@ func Shows(doc *changeset.Document, member string) bool {
 	return planned && notComparable(m, m) == ""
 }
 
-// LoseReliance notes that the approval at op has ended, which the merge relied on for other code. That concerns only
-// the members whose merged source is not the one that was shown.
+// LoseReliance records that the approval of op, on which this merge relied for code that its own plan did not show, is
+// no longer valid. It affects only the members whose merged source differs from the one that was shown.
 func (m *Merge) LoseReliance(op string, shown, merged map[string]string) {
 	lacks := map[string]string{}
 	maps.Copy(lacks, m.Lacks)

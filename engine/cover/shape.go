@@ -10,31 +10,29 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// PlanShape is a plan made with stand-ins for values that are not there yet, as far
-// as it holds for any values: what a stand-in reached is unknown. Its part stands in
-// the document of a run as any plan does, so that the approval binds it; its digest
-// is of what it shows.
+// PlanShape is a preview of a plan that was made with stand-ins for values that do not exist yet. Every attribute that
+// contains a stand-in is marked unknown, so the preview holds for any real values. It is approved like any other plan.
 type PlanShape struct{ changeset.Part }
 
-// NewShape makes the shape of a plan. standIns are texts that occur nowhere else,
-// each put where a value was missing. A stand-in that reached more than the values
-// a change writes, such as the address of a resource or a value that stands, makes
-// no shape: with another value the plan would be of other things.
+// NewShape returns the shape of a plan. standIns are the unique strings that were used for the missing values. It fails
+// if one appears anywhere but in a new attribute value, such as in a resource's address, because the real value would
+// then give other changes.
 func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 	if slices.Contains(standIns, "") {
 		return PlanShape{}, errors.New("the placeholder for a value is an empty string, which cannot be distinguished from real values")
 	}
 	shape := PlanShape{plan}
-	shape.Member.NativeDigest = "" // is over the stand-ins too
+	shape.Member.NativeDigest = "" // it depends on the stand-ins
 	shape.Entries = make([]changeset.Entry, len(plan.Entries))
 	for i, e := range plan.Entries {
-		if at := reached(e, standIns); at != "" {
+		if at := partWithStandIn(e, standIns); at != "" {
 			return PlanShape{}, fmt.Errorf("%s of `%s` depends on an unknown value, so its change cannot be previewed", at, e.Address)
 		}
 		attributes := make([]changeset.Attribute, len(e.Attributes))
 		for k, a := range e.Attributes {
-			if holds(a.After, standIns) {
-				a.After, a.Unknown = digest.Value{}, true
+			if hasStandIn(a.After, standIns) {
+				a.After = digest.Value{}
+				a.Unknown = true
 			}
 			attributes[k] = a
 		}
@@ -42,24 +40,23 @@ func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 		shape.Entries[i] = e
 	}
 	for _, s := range plan.SideEffects {
-		if holdsText(standIns, s.Address, s.Type, s.Trigger, s.Event) {
+		if textHasStandIn(standIns, s.Address, s.Type, s.Trigger, s.Event) {
 			return PlanShape{}, fmt.Errorf("the action `%s` depends on an unknown value, so it cannot be previewed", s.Address)
 		}
 	}
 	for _, h := range plan.Member.Holes {
-		if holdsText(standIns, h.Address, h.Type, h.Reason) {
+		if textHasStandIn(standIns, h.Address, h.Type, h.Reason) {
 			return PlanShape{}, fmt.Errorf("the hole `%s` depends on an unknown value", h.Address)
 		}
 	}
-	if err := shape.stamp(); err != nil {
+	if err := shape.setDigest(); err != nil {
 		return PlanShape{}, err
 	}
 	return shape, nil
 }
 
-// stamp gives the shape the digest of what it shows, which is the same for any
-// stand-in. It is of a kind of its own, and so equals no plan's.
-func (s *PlanShape) stamp() error {
+// setDigest sets the shape's digest, which does not depend on the stand-ins and never equals that of a real plan.
+func (s *PlanShape) setDigest() error {
 	s.Member.PlanDigest = nil
 	doc, err := changeset.Compose([]changeset.Part{s.Part}, "")
 	if err != nil {
@@ -70,18 +67,15 @@ func (s *PlanShape) stamp() error {
 	return err
 }
 
-// ShapeIn is the shape of a member that was previewed, as an approved document holds
-// it.
+// ShapeIn returns the shape that an approved document has for a previewed member.
 func ShapeIn(doc *changeset.Document, member string) (shape PlanShape, there bool) {
 	part, there := partOf(doc, member)
 	return PlanShape{part}, there
 }
 
-// Covers reports whether the plan made with the real values is what the shape showed,
-// or the first reason why not, for people. It is the coverage test between plans of one
-// source, and that they are of one is for the caller to know. Unlike there a change
-// that the shape shows and the plan does not have is a difference: not how far an
-// apply came, but the value itself made it disappear.
+// Covers reports whether the plan with the real values does what the shape showed, and if not, why. The caller must
+// ensure that both have the same source. Unlike in Decide, a missing change is a difference too: no partial apply
+// explains it, so the real value made it disappear.
 func (s PlanShape) Covers(plan changeset.Part) (ok bool, reason string) {
 	if s.Member.Member != plan.Member.Member {
 		return false, fmt.Sprintf("it is a plan of %s, and the preview was of %s", plan.Member.Member, s.Member.Member)
@@ -105,9 +99,8 @@ func (s PlanShape) Covers(plan changeset.Part) (ok bool, reason string) {
 	return true, ""
 }
 
-// reached names the part of an entry, other than what it writes, that a stand-in is
-// in, "" for none.
-func reached(e changeset.Entry, standIns []string) string {
+// partWithStandIn names the part of an entry, other than its new values, that contains a stand-in, or returns "".
+func partWithStandIn(e changeset.Entry, standIns []string) string {
 	for _, part := range []struct {
 		name  string
 		texts []string
@@ -115,37 +108,37 @@ func reached(e changeset.Entry, standIns []string) string {
 		{"the address", []string{e.Address, e.Module, e.Name, e.Deposed}},
 		{"the type", []string{e.Type}}, {"the id", []string{e.ID}}, {"the region", []string{e.Region}}, {"the scope", []string{e.Scope}},
 	} {
-		if holdsText(standIns, part.texts...) {
+		if textHasStandIn(standIns, part.texts...) {
 			return part.name
 		}
 	}
-	if holds(e.Index, standIns) {
+	if hasStandIn(e.Index, standIns) {
 		return "the index"
 	}
 	for _, a := range e.Attributes {
-		if holdsText(standIns, a.Path) || holds(a.Before, standIns) {
+		if textHasStandIn(standIns, a.Path) || hasStandIn(a.Before, standIns) {
 			return "an attribute"
 		}
 	}
 	return ""
 }
 
-// holds reports that a stand-in is in a value: in a key, or part of a text or number.
-func holds(v digest.Value, standIns []string) bool {
+// hasStandIn reports whether any key, string or number in v contains a stand-in.
+func hasStandIn(v digest.Value, standIns []string) bool {
 	text, _ := v.Text()
 	number, _ := v.NumberText()
-	if holdsText(standIns, text, number) || holdsText(standIns, v.Keys()...) {
+	if textHasStandIn(standIns, text, number) || textHasStandIn(standIns, v.Keys()...) {
 		return true
 	}
 	for i := range v.Len() {
-		if holds(v.At(i), standIns) {
+		if hasStandIn(v.At(i), standIns) {
 			return true
 		}
 	}
 	return false
 }
 
-func holdsText(standIns []string, texts ...string) bool {
+func textHasStandIn(standIns []string, texts ...string) bool {
 	for _, standIn := range standIns {
 		for _, text := range texts {
 			if strings.Contains(text, standIn) {

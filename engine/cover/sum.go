@@ -2,8 +2,8 @@ package cover
 
 import "slices"
 
-// Sum is Decide for roots that advance separately, where the approvals since a root's last apply
-// add up. A change is covered by any of them that covers it whole, unless a newer one shows the sum.
+// Sum is Decide for roots that apply separately, where all approvals since a root's last apply count together. Any one
+// of them can cover a change, unless a newer plan was made on top of it and so replaces it.
 func Sum(approved []Merge, fresh Side, nothing map[string]bool) Report {
 	report := Decide(approved, fresh, nothing)
 	plans, unreadable := byMember(approved)
@@ -33,13 +33,17 @@ func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
 	}
 	shown := approved[newest].OnTopOf
 	for _, m := range approved[newest+1:] {
-		if m.plan(member).idle() || slices.Contains(shown, m.Commit) || m.AtGate && m.objection(member).Status != "" {
+		if m.plan(member).idle() || slices.Contains(shown, m.Commit) {
+			continue
+		}
+		if m.AtGate && m.objection(member).Status != "" {
 			continue
 		}
 		if v := m.objection(member); v.Status != "" {
 			return v, nil
 		}
-		older, shown = append(older, m), slices.Concat(shown, m.OnTopOf)
+		older = append(older, m)
+		shown = slices.Concat(shown, m.OnTopOf)
 	}
 	older = append(older, showingInputs(approved, append(slices.Clone(older), approved[newest]), now)...)
 	if len(older) == 0 {

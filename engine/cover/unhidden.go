@@ -27,8 +27,8 @@ func (s Side) WithUnhidden(part changeset.Part, evidence *terraform.Evidence) Si
 	return s
 }
 
-// BeforeHiding returns the side as an earlier release had it, with that document's digest. ok is false if it
-// would be the same. The result contains secrets.
+// BeforeHiding returns the side with copies of sensitive values restored and its digest recomputed, to match approvals
+// that were stored that way. ok is false if nothing was hidden. The result contains secrets.
 func (s Side) BeforeHiding() (_ Side, ok bool) {
 	if len(s.unhidden) == 0 || s.Doc == nil {
 		return s, false
@@ -52,7 +52,8 @@ func (s Side) withUnhiddenEvidence() Side {
 	return earlier
 }
 
-// restore leaves the objections and downloads, which are added after the driver and have no copies.
+// restore puts the unhidden values back into e. Objections and downloads are added later and never have hidden values,
+// so they stay.
 func (u unhidden) restore(e *terraform.Evidence) {
 	if u.evidence != nil {
 		e.Resources = u.evidence.Resources

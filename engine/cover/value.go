@@ -53,7 +53,13 @@ func (v value) keysWith(other value) []string {
 
 func (v value) sameShape(other value) bool {
 	kind := v.known.Kind()
-	return kind == other.known.Kind() && (kind == digest.Object || kind == digest.Array && v.known.Len() == other.known.Len())
+	switch {
+	case kind != other.known.Kind():
+		return false
+	case kind == digest.Array:
+		return v.known.Len() == other.known.Len()
+	}
+	return kind == digest.Object
 }
 
 func countUnknown(tree digest.Value) (n int) {
@@ -77,7 +83,10 @@ func (v value) covers(now value) bool {
 		return false
 	}
 	differs := func(key string) bool { return !v.part(key).covers(now.part(key)) }
-	return !slices.ContainsFunc(v.keysWith(now), differs) || v.known.Kind() == digest.Array && v.coversAsSet(now)
+	if !slices.ContainsFunc(v.keysWith(now), differs) {
+		return true
+	}
+	return v.known.Kind() == digest.Array && v.coversAsSet(now)
 }
 
 // coversAsSet matches elements one to one. A plan does not say which lists are sets, so it accepts
@@ -87,7 +96,8 @@ func (v value) coversAsSet(now value) bool {
 	if countUnknown(now.unknown) >= countUnknown(v.unknown) || !mayBeSet(now) {
 		return false
 	}
-	taken, next := make([]bool, now.known.Len()), 0
+	taken := make([]bool, now.known.Len())
+	next := 0
 	var open []value
 	for i := range v.known.Len() {
 		element := v.at(i)
@@ -151,5 +161,6 @@ func matchAll(approved, fresh []value) bool {
 
 // equalOrNull is exact equality in which null and absent are alike.
 func equalOrNull(a, b digest.Value) bool {
-	return a.IsNull() && b.IsNull() || digest.Equal(a, b)
+	bothNull := a.IsNull() && b.IsNull()
+	return bothNull || digest.Equal(a, b)
 }

@@ -64,8 +64,8 @@ func (r Report) Uncovered() []Verdict {
 // Complete reports that every member is covered or has nothing to do.
 func (r Report) Complete() bool { return len(r.Uncovered()) == 0 }
 
-// WithoutHoles drops the members that wait for a value, if another member has changes that may
-// supply it. Otherwise they remain, and keep the report incomplete.
+// WithoutHoles drops the members that wait for an upstream output, if another member has changes that may supply it.
+// Otherwise they remain, and keep the report incomplete.
 func (r Report) WithoutHoles(isHole func(member string) bool) Report {
 	rest := slices.DeleteFunc(slices.Clone(r.Members), func(v Verdict) bool { return isHole(v.Member) })
 	if !slices.ContainsFunc(rest, func(v Verdict) bool { return v.Status != NothingToDo }) {
