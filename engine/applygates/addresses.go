@@ -29,11 +29,11 @@ func isAssistant(address string) bool {
 	return copilot.MatchString(address) || slices.Contains(assistants, address)
 }
 
-// HasUnknown reports whether some authors include an address without a known account.
+// HasUnknown reports whether one of the authors is an email address without a known account.
 func HasUnknown(authors []string) bool { return len(AuthorsRule(authors).Unresolved) > 0 }
 
-// Resolve replaces the unknown addresses among some authors by their owners, and removes those of
-// tools. owners maps an address to a principal or [project.ToolAuthor]. The result is sorted.
+// Resolve replaces each unknown email address among the authors with its user, and removes those of tools. owners maps
+// an address to a principal or [project.ToolAuthor]. The result is sorted.
 func Resolve(authors []string, owners map[string]string) []string {
 	resolved := []string{}
 	for _, author := range authors {
@@ -52,19 +52,21 @@ func Resolve(authors []string, owners map[string]string) []string {
 	return slices.Compact(resolved)
 }
 
-// MappedAuthors returns the entries of x-bot.authors on which a declaration agrees with the earlier ones that
-// still hold. It leaves out accounts of other forges, which would exclude no approver.
+// MappedAuthors returns the entries of x-bot.authors on which d agrees with every earlier declaration that is still in
+// force. It leaves out accounts of other forges, which would exclude no approver.
 func MappedAuthors(loginOf func(principal string) (login string, ours bool), d *project.Declaration, held ...*project.Declaration) map[string]string {
 	owners := maps.Clone(d.Authors())
 	maps.DeleteFunc(owners, func(address, who string) bool {
 		_, ours := loginOf(who)
 		differs := func(earlier *project.Declaration) bool { return earlier.Authors()[address] != who }
-		return !ours && who != project.ToolAuthor || slices.ContainsFunc(held, differs)
+		otherForge := !ours && who != project.ToolAuthor
+		return otherForge || slices.ContainsFunc(held, differs)
 	})
 	return owners
 }
 
-// OnlyMapsAuthors reports whether x-bot.authors is all that a plan changes. nothing has its members with an empty plan.
+// OnlyMapsAuthors reports whether x-bot.authors is all that a plan changes. nothing marks the members with an empty
+// plan.
 func OnlyMapsAuthors(doc *changeset.Document, nothing map[string]bool) bool {
 	rules := doc.EntriesOf(project.RulesMember)
 	otherRule := func(e changeset.Entry) bool { return e.Address != "rule."+project.AuthorsSetting }

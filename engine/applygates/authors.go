@@ -12,10 +12,10 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// UnresolvedAuthor starts, in a list of principals, an address that belongs to no known account.
+// UnresolvedAuthor is the prefix, in a list of principals, of an email address that belongs to no known account.
 const UnresolvedAuthor = cover.UnknownAuthor
 
-// AuthorsRule excludes the people who wrote the change and asks for no review.
+// AuthorsRule returns a review rule that excludes the authors, and requires no review on the forge.
 func AuthorsRule(authors []string) *gate.ReviewRule {
 	rule := &gate.ReviewRule{}
 	for _, a := range authors {
@@ -41,15 +41,16 @@ func FoundApproved(r report.Report, m record.Merge) bool {
 	return r.Green != nil && slices.ContainsFunc(r.Green.Merges, func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil })
 }
 
-// FoundAtGates reports whether an apply found a merge approved at the gates of an older commit.
+// FoundAtGates reports whether an apply found that a merge without an approval of its own was approved at an earlier
+// commit's gates.
 func FoundAtGates(r report.Report, commit string) bool {
 	return r.Green != nil && slices.ContainsFunc(r.Green.Merges, func(row report.Merge) bool {
 		return row.Commit == commit && row.Approved == nil && len(row.ApprovedBy) > 0
 	})
 }
 
-// Unapproved returns what a merge changed or feeds without a valid approval, if anything. valid is that of the
-// approval in its record.
+// Unapproved returns the merge, limited to the roots that it affects without a valid approval, or nil if there are
+// none. valid says whether the approval in its record is still valid.
 func Unapproved(m record.Merge, valid bool) []cover.Included {
 	in := AsIncluded(m)
 	in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool {
@@ -59,14 +60,19 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 		in.Members = lists.Union(in.Members, m.Feeds)
 	}
 	in.Members = slices.DeleteFunc(in.Members, func(member string) bool { return valid && m.ApprovedSources[member] != "" })
-	if m.Status == string(report.Nothing) || len(in.Members) == 0 && (valid || len(m.Changed) > 0) {
+	if m.Status == string(report.Nothing) {
+		return nil
+	}
+	// A record that lists no changed roots may have changed any of them.
+	rootsKnown := valid || len(m.Changed) > 0
+	if len(in.Members) == 0 && rootsKnown {
 		return nil
 	}
 	return []cover.Included{in}
 }
 
-// WithReaders adds to the result of Unapproved some roots that a merge changes through an output. Its approval
-// covers none of that.
+// WithReaders adds to the result of Unapproved the roots that read an output which the merge changes. The merge's
+// approval does not cover the effect on them.
 func WithReaders(unapproved []cover.Included, m record.Merge, readers []string) []cover.Included {
 	if len(readers) == 0 {
 		return unapproved

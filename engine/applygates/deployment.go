@@ -9,21 +9,23 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Deployment is what the gates of a release, a fan-out, a run or an Op are about under the review rule.
+// Deployment has the merges whose authors must not approve a release, a fan-out, a manual run or an Op alone. The
+// review rule needs it, because those runs have no pull request.
 type Deployment struct {
 	// Carried has, by root, the merges that the deployment adds or undoes.
 	Carried map[string][]record.Merge
-	// Head replaces the merges of roots that carry none.
+	// Head is the deployed commit. Its authors are excluded if the roots carry no merge.
 	Head record.Merge
-	// Approved are the merges that are only added, and whose own approval is valid.
+	// Approved are the merges that the deployment adds, and whose own approval is valid.
 	Approved []record.Merge
-	// Unreviewed are the merges that the roots have passed with an empty plan and without an approval.
+	// Unreviewed are the merges that the roots moved past with an empty plan, so that nobody approved their code.
 	Unreviewed []cover.Included
 	// Unknown says why the authors are not known, and what to do. No gate opens then.
 	Unknown string
 }
 
-// Rule returns the review rule of a gate for some roots, or for all if none is given. It is [Scope.RootsRule].
+// Rule returns the review rule of a gate for the given roots, or for all if none is given. It excludes the same authors
+// as [Scope.RootsRule].
 func (d Deployment) Rule(roots ...string) *gate.ReviewRule {
 	if len(roots) == 0 {
 		roots = slices.Sorted(maps.Keys(d.Carried))

@@ -10,13 +10,13 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Closure is the facts about a closed gate.
+// Closure has what is needed to explain why a gate is closed.
 type Closure struct {
 	gate.Verdict
 
 	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
 	Difference string
-	// Line approves the plan at the gate.
+	// Line is the `chant approve` command for the plan at the gate.
 	Line report.Line
 }
 
@@ -49,8 +49,8 @@ func Explain(kind Kind, c Closure) string {
 	return reason
 }
 
-// Refuse returns the refusal of an apply whose main gate is closed, with the command that opens it.
-// covered says why the approvals of merges do not suffice.
+// Refuse returns the refusal and the message for an apply whose main gate is closed, with the command that opens it.
+// covered says why the approvals of the merged pull requests do not suffice.
 func Refuse(c Closure, covered cover.Report, correction bool) (report.Refusal, string) {
 	refusal, message := report.WhyClosed(c.Verdict)
 	switch c.Code {

@@ -26,8 +26,9 @@ func OwnedInputs(plan gate.Plan, rules []project.Rule) (owned map[string][]strin
 	return owned
 }
 
-// InputsByMerge returns which of a root's changed inputs each merge is responsible for. edited has the files of each.
-// A dropped input is in no diff, so it goes to the merges that list it, or else to those without an approval.
+// InputsByMerge returns, for each merge, the changed inputs of a root that it is responsible for. edited has the files
+// in each merge's diff. A file that merely stopped being an input is in no diff, so it goes to the merges whose records
+// list it, or else to those without an approval.
 func InputsByMerge(merges []record.Merge, edited [][]string, root string, changed []string) [][]string {
 	byMerge := make([][]string, len(merges))
 	rest := changed
@@ -43,16 +44,16 @@ func InputsByMerge(merges []record.Merge, edited [][]string, root string, change
 	return byMerge
 }
 
-// UnaskedOwners returns the code owners that an earlier merge's files need in a root, and that the plan of a
-// pull request does not ask for. No approval of that plan replaces theirs.
+// UnaskedOwners returns the code owners that an earlier merge's files need in a root, and whose approval a pull
+// request's plan does not ask for. Approving that plan cannot replace theirs.
 func UnaskedOwners(plan gate.Plan, rules []project.Rule, root string, files []string) []gate.Need {
 	asked := plan.NeedsByRules(root, project.FileOwners(rules, root, plan.ChangedInputs(root)))
 	needs := plan.NeedsByRules(root, project.FileOwners(rules, root, files))
 	return slices.DeleteFunc(needs, func(n gate.Need) bool { return rootstate.AsksFor(asked, n) })
 }
 
-// Displaced returns the files of an earlier list that a later list drops, or lets another file override. In such a
-// list, the last file wins.
+// Displaced compares two ordered lists of files in which the last file wins, such as variable files. It returns the
+// files of before that now drops, or lets another file override.
 func Displaced(before, now []string) (files []string) {
 	for i, file := range before {
 		at := slices.Index(now, file)

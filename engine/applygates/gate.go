@@ -19,11 +19,11 @@ const (
 	Open    State = "open"
 )
 
-// Gate is one gate of an apply or a release, with the last answer that it gave.
+// Gate is one gate of an apply or a release, with its state when it was last checked.
 type Gate struct {
 	Kind     Kind
 	Op, Name string
-	// Base is the declared gate of a round or a wave, and Number counts the round or wave.
+	// Base is the configured gate that a round's or a wave's gate is named after. Number is that round or wave.
 	Base   string
 	Number int
 	// Component is set if the gate is about one component. It is empty at the gate of all uncovered roots.
@@ -39,7 +39,7 @@ type Gate struct {
 	Code    gate.Code
 	Reason  string
 	Missing []gate.Need
-	// Unenforced names settings that the version which asked could not enforce. They keep the gate closed.
+	// Unenforced names the settings that chant could not enforce when it first checked the gate. They keep the gate closed.
 	Unenforced []string
 }
 
@@ -47,10 +47,10 @@ type Gate struct {
 type Approval struct {
 	// Digest differs from the gate's if an earlier plan covers what is left to apply.
 	Digest digest.Digest
-	// Sources is the hash that the approval named. Later checks need an approval of the same.
+	// Sources is the source hash that the approval named. Later checks need an approval with the same hash.
 	Sources string
 	By      []string
-	// Approver is that of [record.Gate].
+	// Approver is set if only this user's approval was used, as part of a quorum; see [record.Gate].
 	Approver string
 }
 
@@ -70,7 +70,8 @@ func MembersOf(doc *changeset.Document) []string {
 func Passed(all []Gate) (passed []record.Gate) {
 	for _, g := range all {
 		same := func(p record.Gate) bool {
-			return p.Op == g.Op && p.Gate == g.Name && p.Digest == g.Approval.Digest && p.Approver == g.Approval.Approver
+			sameGate := p.Op == g.Op && p.Gate == g.Name
+			return sameGate && p.Digest == g.Approval.Digest && p.Approver == g.Approval.Approver
 		}
 		if g.State == Open && !slices.ContainsFunc(passed, same) {
 			passed = append(passed, g.Record())

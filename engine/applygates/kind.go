@@ -1,10 +1,20 @@
 // Package applygates describes the gates of applies and releases: their kinds, who may approve them, and why
-// they are closed. It does no I/O.
+// they are closed. It does no I/O. Package gate counts the approvals.
 //
-// Every gate is a Gate, so that a new rule is written once and not for each kind. A run's list of gates is
-// derived from its released fields, because a stored copy could disagree with them. A name alone does not
-// give the kind, since a declared gate may be named like a component's. So a run knows the kind from where
-// it asked, and only readers of the ledger infer it, with KindOf.
+// It uses these terms:
+//
+//   - A gate is a point where a run waits for an approval. Its op names the commit or pull request that it belongs to.
+//   - A member is one root or step in a plan.
+//   - A root carries a merge that affects it until it has applied that merge.
+//   - An apply by root lets each root advance separately. Otherwise all roots apply as a whole.
+//   - A position is an index into the unapplied merges, newest first. A newer commit overtakes the gates of older ones.
+//   - A round is a further plan and approval during an apply, after an output has changed.
+//   - A correction is an apply that removes drift.
+//   - A vote is one user's approval, which can add up to a quorum with approvals of other plans.
+//   - The review rule keeps authors from approving their own changes.
+//
+// A name alone does not give a gate's kind, because a configured gate may be named like a component's. A run knows
+// the kind from where it asked. Only readers of the ledger infer it, with [KindOf].
 package applygates
 
 import (
@@ -66,5 +76,5 @@ func (k Kind) SelectsRoots() bool { return k == Root || k == Hotfix }
 // OfFirstPlan reports whether a gate approves the main gate's plan, or a part of it.
 func (k Kind) OfFirstPlan() bool { return k == Main || k.SelectsRoots() }
 
-// OutlivesCommit reports whether an approval can still cover a plan after a newer commit has overtaken its own.
+// OutlivesCommit reports whether an approval at this kind of gate can still cover the plan of a newer commit.
 func (k Kind) OutlivesCommit() bool { return k.OfFirstPlan() || k == Round }

@@ -33,17 +33,24 @@ func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
 	return causes
 }
 
-// approvedFor reports whether a merge has a valid approval: its own, or one at a gate for those of some members that carry it.
+// approvedFor reports whether a merge has a valid approval: that of its pull request, or one at a gate for those of the
+// members that carry it.
 func (s Scope) approvedFor(commit string, members []string) bool {
 	m := s.Record(commit)
 	if m == nil {
 		return false
 	}
-	return WhollyApproved(*m) && s.Approved(*m) || len(ApprovedAtGates(s.Span, s.AtGates, s.Merges[s.Position(commit)], members)) > 0 || s.Settled != nil && s.Settled(commit)
+	if WhollyApproved(*m) && s.Approved(*m) {
+		return true
+	}
+	if len(ApprovedAtGates(s.Span, s.AtGates, s.Merges[s.Position(commit)], members)) > 0 {
+		return true
+	}
+	return s.Settled != nil && s.Settled(commit)
 }
 
-// ApprovedAtGates returns who has approved a merge at gates for all of some roots that it changed or feeds, and that
-// have yet to apply it. It returns nil if one lacks that, or if there is none.
+// ApprovedAtGates returns the votes at gates that approve a merge for the given roots. Only the roots that it affects
+// and that have yet to apply it matter. It returns nil if one of those lacks votes, or if there is none.
 func ApprovedAtGates(s rootstate.Span, q rootstate.Quorum, m record.Merge, roots []string) (by rootstate.Votes) {
 	for _, root := range lists.Among(lists.Union(slices.Clone(m.Changed), m.Feeds), roots) {
 		if s.HasApplied(root, m.Commit) {
@@ -63,8 +70,9 @@ func WhollyApproved(m record.Merge) bool {
 	return m.Approved != nil && len(m.Uncovered) == 0 && len(Unapproved(m, true)) == 0
 }
 
-// ClearAuthors lets the authors of approved merges count at a later gate. A person who wrote all that a member
-// carries, or all that causes its change through an output, still does not: nobody else would have seen that change.
+// ClearAuthors lets the authors of approved merges count as approvers at a later gate. A user who wrote every merge
+// that a member carries, or every merge that changes it through an output, still does not count, because nobody else
+// would have seen that change.
 func ClearAuthors(merges []cover.Included, carried, causes map[string][]string, approved func(commit string) bool) {
 	barred := map[string][]string{} // by commit
 	bar := func(some []cover.Included) {

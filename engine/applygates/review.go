@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Review returns the review rule of a gate, or nil. doc is the plan at the gate, or nil for all members.
-// If afterReview is true, an approver also needs an approving review on one of the ReviewedPulls.
+// Review returns the review rule of the named gate, or nil. doc is the plan at the gate, or nil for all members. If
+// afterReview is true, an approver also needs an approving review on one of the ReviewedPulls.
 func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRule, afterReview bool) {
 	if !s.ReviewRules {
 		return nil, false
@@ -38,13 +38,16 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 
 // NeedsReview reports whether, under the review rule, a gate counts only the reviewers of a pull request.
 func (s Scope) NeedsReview(kind Kind) bool {
-	exempt := s.Path == rootstate.Correction || kind.OfFirstPlan() || s.ByRoot() && kind == Round
+	if s.Path == rootstate.Correction || kind.OfFirstPlan() {
+		return false
+	}
+	exempt := s.ByRoot() && kind == Round
 	return !exempt
 }
 
-// WholeRule excludes the authors of all merges, or is nil without the review rule. While a merge has no
-// record, its authors are unknown and no approval counts. A correction has no authors, except for the
-// person who asked for it.
+// WholeRule returns the review rule that excludes the authors of all merges, or nil if the setting is off. While a
+// merge has no record, its authors are unknown and no approval counts. A correction excludes only the user who asked
+// for it.
 func (s Scope) WholeRule() *gate.ReviewRule {
 	switch {
 	case !s.ReviewRules:
@@ -76,7 +79,8 @@ func (s Scope) WholeRule() *gate.ReviewRule {
 func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	rule := &gate.ReviewRule{}
 	for _, m := range s.Merges {
-		if doc != nil && !s.Carries(m, MembersOf(doc)...) || s.isCancelled(m, doc) {
+		unrelated := doc != nil && !s.Carries(m, MembersOf(doc)...)
+		if unrelated || s.isCancelled(m, doc) {
 			continue
 		}
 		if m.Status == "" {
@@ -98,8 +102,8 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	return rule
 }
 
-// QuorumRule returns the review rule for the approvals of several plans that add up for a member of doc, or nil.
-// As a whole, the author of any merge that the plan carries is excluded.
+// QuorumRule returns the review rule for votes on different plans that add up for one member of doc, or nil. In an
+// apply as a whole, it excludes the authors of every merge in the plan.
 func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.ReviewRule {
 	if !s.ReviewRules {
 		return nil
@@ -133,14 +137,17 @@ func (s Scope) isCancelled(m record.Merge, doc *changeset.Document) bool {
 func (s Scope) ReviewedPulls(doc *changeset.Document) (numbers []int) {
 	for _, m := range s.Records {
 		planned := func(c changeset.Member) bool { return m.Sources[c.Member] != "" }
-		if m.Approved != nil && (doc == nil || slices.ContainsFunc(doc.Members, planned)) {
+		if m.Approved == nil {
+			continue
+		}
+		if doc == nil || slices.ContainsFunc(doc.Members, planned) {
 			numbers = append(numbers, *m.PR)
 		}
 	}
 	return numbers
 }
 
-// UnreviewedIn returns the merges that some members, or all if members is nil, have deployed without an approval.
+// UnreviewedIn returns the merges that the given members, or all if members is nil, have deployed without an approval.
 func (s Scope) UnreviewedIn(members []string) []cover.Included {
 	if s.Path == rootstate.Correction {
 		s.Commits = nil // its commit is deployed
@@ -157,7 +164,8 @@ func (s Scope) running(doc *changeset.Document) []string {
 	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return unchanged[name] && cover.Nothing(doc, name, true) })
 }
 
-// UnreviewedRow describes an unreviewed merge of some idle ones.
+// UnreviewedRow returns the report's row for a merge that was deployed without an approval. idle has, by root, the
+// merges that left its plan empty.
 func UnreviewedRow(m cover.Included, idle map[string]record.Idle) report.Unreviewed {
 	adopts := func(root string) bool {
 		return slices.ContainsFunc(idle[root].Merges, func(own record.IdleMerge) bool { return own.Commit == m.Commit && own.Adopted })
@@ -165,8 +173,8 @@ func UnreviewedRow(m cover.Included, idle map[string]record.Idle) report.Unrevie
 	return report.Unreviewed{Name: m.Name, Commit: m.Commit, Members: m.Members, Adopted: slices.ContainsFunc(m.Members, adopts)}
 }
 
-// Running returns the members whose code a plan runs, or nil for a nil plan. nothing marks those without changes.
-// A group, whose members share a digest, runs the code of all.
+// Running returns the members whose code a plan runs, or nil for a nil plan. nothing marks those without changes. The
+// members of a group share a digest and apply together, so a change in one runs the code of all.
 func Running(doc *changeset.Document, nothing map[string]bool) []string {
 	if doc == nil {
 		return nil
@@ -179,7 +187,8 @@ func Running(doc *changeset.Document, nothing map[string]bool) []string {
 	}
 	running := []string{}
 	for _, m := range doc.Members {
-		if !nothing[m.Member] || m.PlanDigest != nil && changing[*m.PlanDigest] {
+		groupChanges := m.PlanDigest != nil && changing[*m.PlanDigest]
+		if !nothing[m.Member] || groupChanges {
 			running = append(running, m.Member)
 		}
 	}

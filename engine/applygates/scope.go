@@ -11,27 +11,28 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Scope is what the gates of one commit are about: its merges, and the rules of its environment.
+// Scope is the context of one commit's gates: the merges that it deploys, and its environment's approval settings.
 type Scope struct {
 	rootstate.Span
 
-	Member string // of the workspace
+	Member string // the workspace project
 	Env    project.Env
 	// ReviewRules reports that nobody may approve their own change.
 	ReviewRules bool
 	Path        rootstate.Path
 	// Repair is the request that a correction carries out, or nil.
 	Repair *record.Repair
-	// Requester has the other names of the account that asked for it.
+	// Requester has the other names, such as former ones, of the user who asked for the Repair.
 	Requester []string
 	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If it is nil, none is.
 	Approved func(record.Merge) bool
 	// AtGates has the approvals at the gates of older commits. They approve the merges in their plans.
 	AtGates rootstate.Quorum
-	// Settled takes its place for display, where a stored report says which commits they approve. It may be nil.
+	// Settled reports whether a stored report shows a commit as approved at gates. Pages use it instead of AtGates. It may
+	// be nil.
 	Settled func(commit string) bool
-	// Unchanged returns the members whose code does not run in the first plan, which is slow for a large one.
-	// It is nil before that plan is made.
+	// Unchanged returns the members whose code does not run in the apply's first plan. It is a function because it is slow
+	// for a large plan, and is nil until that plan is made.
 	Unchanged func() map[string]bool
 }
 
@@ -41,7 +42,7 @@ func (s Scope) ByRoot() bool { return s.Env.ByRoot && s.Path == rootstate.GreenA
 // KindOf returns the kind of a gate of the environment.
 func (s Scope) KindOf(name string) Kind { return KindOf(name, s.Env.Gate) }
 
-// At returns the scope that the commit at a position had, before newer ones overtook it.
+// At returns the scope that the commit at a position had while it was the newest.
 func (s Scope) At(position int) Scope {
 	s.Span = s.From(position)
 	return s
@@ -67,7 +68,9 @@ func (s Scope) ApprovesPlan(position int, line gate.Record) bool {
 
 // MayVote reports whether a line is a person's approval of a plan and its sources in an environment.
 func MayVote(line gate.Record, env string) bool {
-	return line.IsResolution() && line.Waives == "" && !line.PlanDigest.IsZero() && line.Sources != "" && cmp.Or(line.Environment, env) == env
+	isApproval := line.IsResolution() && line.Waives == ""
+	namesPlan := !line.PlanDigest.IsZero() && line.Sources != ""
+	return isApproval && namesPlan && cmp.Or(line.Environment, env) == env
 }
 
 // Related returns the ops whose owners and waivers count at the gates of the commit at a position.
@@ -92,24 +95,28 @@ func (s Scope) Related(position int) (r gate.Related) {
 	return r
 }
 
-// RevokingOps returns the ops at which a revocation ends an approval of doc at the commit at a position: those of
-// the pull requests in that plan, and of newer commits. People revoke there, because they no longer see the
-// overtaken gate. The gate of a root also ends with a revocation at its commit's main gate, and so does a pull
-// request's share in a quorum. doc may be nil.
+// RevokingOps returns the ops at which a revocation also ends an approval given at the commit at a position. doc is the
+// approved plan, and may be nil.
+//
+// They are the ops of newer commits and of the pull requests in that plan, because users revoke there once they no
+// longer see the older gate. The commit's own op is included for an approval of a root's gate or of a pull request, so
+// that a revocation at the main gate ends it.
 func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Document) (ops []string) {
 	members := MembersOf(doc)
 	_, _, ofPull := project.PullOf(approval.Op)
+	endsWithMainGate := ofPull || s.KindOf(approval.Gate).SelectsRoots()
 	then := s.At(position)
 	for i, merge := range s.Merges {
-		if i < position || i == position && (ofPull || s.KindOf(approval.Gate).SelectsRoots()) {
+		atOwnCommit := i == position && endsWithMainGate
+		if i < position || atOwnCommit {
 			ops = append(ops, s.OpAt(i))
 		}
 		m := s.Record(merge.Commit)
 		if i < position || m == nil || m.PR == nil {
 			continue
 		}
-		leftOut := s.ByRoot() && doc != nil && !s.Carries(*m, members...) || then.isCancelled(merge, doc)
-		if !leftOut {
+		unrelated := s.ByRoot() && doc != nil && !s.Carries(*m, members...)
+		if !unrelated && !then.isCancelled(merge, doc) {
 			ops = append(ops, project.OpPull(*m.PR, s.Member))
 		}
 	}
@@ -135,5 +142,6 @@ func (s Scope) reaches(line, approval gate.Record) bool {
 		return false
 	}
 	otherRoot := line.Op == approval.Op && line.Gate != approval.Gate && s.KindOf(line.Gate).SelectsRoots()
-	return !otherRoot && (line.Environment == "" || line.Environment == approval.Environment)
+	inEnv := line.Environment == "" || line.Environment == approval.Environment
+	return !otherRoot && inEnv
 }

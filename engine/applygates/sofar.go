@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// WithVotes adds to the verdict of a closed gate the people who count for all of its roots through another plan.
-// counting has their votes for each of those roots.
+// WithVotes adds to a closed gate's verdict the users whose approval of another plan counts for all of the gate's
+// roots. counting has those votes by root.
 func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) gate.Verdict {
 	if v.Open || slices.Contains([]gate.Code{gate.CodeUnenforced, gate.CodeUnrecorded, gate.CodeUnknownInputs, gate.CodeUnknownAuthor}, v.Code) {
 		return v
@@ -25,10 +25,11 @@ func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) 
 		}
 	}
 	// Owners and waivers count only with an approval at a gate, so one is still needed however many others there are.
-	if len(people) == len(v.Partial) || len(people) >= quorum && !atGate {
+	needsApprovalAtGate := len(people) >= quorum && !atGate
+	if len(people) == len(v.Partial) || needsApprovalAtGate {
 		return v
 	}
-	// A whole quorum for one plan adds up with nothing, so the verdict already says why it does not count.
+	// If all approved the same plan, there is nothing to add up, and the verdict already says why they do not count.
 	other := func(r gate.Record) bool {
 		return r.Op != people[0].Op || r.Gate != people[0].Gate || r.PlanDigest != people[0].PlanDigest
 	}

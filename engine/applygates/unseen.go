@@ -11,11 +11,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// The owners of a type or an action are asked only by a plan that has such a change. Where that change has a
-// sensitive or unknown value, only the code says what they approve. So code from a plan that did not ask them
-// must not reach it.
+// An owner rule for a resource type or an action asks its owners only about a plan that has such a change. If that
+// change has a sensitive or unknown ("unseen") value, only the code says what they approve. So code from a plan that
+// did not ask them must not be able to set that value.
 
-// rulesOfUnseen returns the rules for types or actions that select a root's change with a value that the plan does not show.
+// rulesOfUnseen returns the owner rules for types or actions that select a change in the root with a sensitive or
+// unknown value.
 func rulesOfUnseen(plan gate.Plan, rules []project.Rule, root string) []project.Rule {
 	unseen := &changeset.Document{}
 	for _, e := range plan.Doc.EntriesOf(root) {
@@ -28,10 +29,13 @@ func rulesOfUnseen(plan gate.Plan, rules []project.Rule, root string) []project.
 		return nil
 	}
 	all := slices.Concat(rules, project.FileOwners(rules, root, plan.ChangedInputs(root)))
-	return slices.DeleteFunc(all, func(r project.Rule) bool { return r.Types == nil && r.Actions == nil || !asks(unseen, r, root) })
+	return slices.DeleteFunc(all, func(r project.Rule) bool {
+		anyChange := r.Types == nil && r.Actions == nil
+		return anyChange || !asks(unseen, r, root)
+	})
 }
 
-// asks reports whether a root's plan needs the owners of a rule. doc may be nil.
+// asks reports whether an owner rule selects a root's plan. doc may be nil.
 func asks(doc *changeset.Document, rule project.Rule, root string) bool {
 	return doc != nil && len(gate.Plan{Side: cover.Side{Doc: doc}}.NeedsByRules(root, []project.Rule{rule})) > 0
 }
@@ -51,8 +55,8 @@ func WhyOwnersLapse(approved *changeset.Document, others []cover.Other, fresh ga
 	return ""
 }
 
-// RequireOwnersOfUnseen keeps the plans that did not ask such owners from approving a root's code at an apply,
-// unless the owners have approved that same code.
+// RequireOwnersOfUnseen protects the sensitive or unknown values that an owner rule guards in the fresh plan. Unless
+// the owners approved the root's current code, it marks each plan that did not ask them as lacking them.
 func RequireOwnersOfUnseen(plans []cover.Merge, fresh gate.Plan, rules []project.Rule) {
 	if !slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() }) {
 		return
@@ -60,7 +64,8 @@ func RequireOwnersOfUnseen(plans []cover.Merge, fresh gate.Plan, rules []project
 	for _, root := range MembersOf(fresh.Doc) {
 		for _, rule := range rulesOfUnseen(fresh, rules, root) {
 			sawCode := func(p cover.Merge) bool {
-				return !p.Revoked && p.Lacks[root] == "" && asks(p.Doc, rule, root) && !slices.Contains(cover.OtherSources(p.Side, fresh.Side), root)
+				valid := !p.Revoked && p.Lacks[root] == ""
+				return valid && asks(p.Doc, rule, root) && !slices.Contains(cover.OtherSources(p.Side, fresh.Side), root)
 			}
 			if slices.ContainsFunc(plans, sawCode) {
 				continue
