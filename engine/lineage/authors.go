@@ -1,5 +1,15 @@
-// Package lineage knows the history of roots: which merge each change is from, what revoked or applied that merge,
-// and what a root was called before. Notes, recording, applies and the audit all ask it. It does no I/O.
+// Package lineage works out which merge each planned change comes from, what revoked or applied that merge, and what
+// a root was called before. It does no I/O.
+//
+// A plan shows the changes of all merges that have not been applied yet, not only those of its own pull request. So
+// each merge record lists the changes that are the merge's own, and the rest are inherited.
+//
+// It uses these terms:
+//
+//   - A part is one resource's change in a root, or a whole root. Its effect is the action and a hash of the new values.
+//   - A reader is a root that reads an output of another root, its upstream.
+//   - The mainline is the sequence of commits that a branch has pointed to.
+//   - A landing is one step along the mainline: a merge, which may have several commits, or a pushed commit.
 package lineage
 
 import (
@@ -38,15 +48,16 @@ func Causes(r rootstate.Range, root string) []record.Merge {
 	})
 }
 
-// throughOutputs returns the merges that a change is from if no record lists it, and an output may have caused it. An
-// edit of the root counts too if its plan could not show all its changes.
+// throughOutputs returns the merges that may have caused, through an upstream output, a change that no record lists. A
+// merge that edited the root counts too if its own plan of that root was incomplete.
 func throughOutputs(r rootstate.Range, part Part) []record.Merge {
 	causes := Causes(r, part.Root)
 	if len(causes) == 0 || part.Name == "" || len(undoing(r, part)) > 0 {
 		return nil
 	}
 	return slices.DeleteFunc(unapplied(r, part.Root), func(m record.Merge) bool {
-		return !Includes(causes, m) && (!slices.Contains(m.Changed, part.Root) || !slices.Contains(m.Readers, part.Root))
+		editedUnseen := slices.Contains(m.Changed, part.Root) && slices.Contains(m.Readers, part.Root)
+		return !Includes(causes, m) && !editedUnseen
 	})
 }
 
@@ -70,8 +81,8 @@ func Feeds(plan cover.Side) (roots []string) {
 	return roots
 }
 
-// Pulls returns the pull requests whose records list a change, oldest first. listed is false if no record does,
-// or if one of them lists nothing.
+// Pulls returns the pull requests that a change is from, oldest first. listed is false if none is found, or if a merge
+// of the root has a record without a list of changes, so that the answer may be incomplete.
 func Pulls(r rootstate.Range, part Part) (numbers []int, listed bool) {
 	from := Listing(r, part)
 	if len(from) == 0 {
@@ -97,7 +108,7 @@ func Listing(r rootstate.Range, part Part) []record.Merge {
 	if len(from) > 0 || !deposed {
 		return from
 	}
-	// A replacement that creates first leaves the old object behind if it fails.
+	// If a create_before_destroy replacement fails, it leaves the old object deposed. Credit that to the replacement.
 	from = listing(r, current)
 	for i, m := range slices.Backward(from) {
 		if strings.HasPrefix(m.Own[part.Root][current.Name], string(changeset.Replace)) {
@@ -131,7 +142,7 @@ func listing(r rootstate.Range, part Part) (from []record.Merge) {
 	return from
 }
 
-// takesBack reports whether an effect destroys the object that an earlier, failed create has left.
+// takesBack reports whether effect destroys an object that the earlier effect was to create, as after a failed apply.
 func takesBack(effect, earlier string) bool {
 	return strings.HasPrefix(effect, string(changeset.Delete)) && strings.HasPrefix(earlier, string(changeset.Create))
 }
@@ -147,7 +158,7 @@ func unlisted(r rootstate.Range, root string) []record.Merge {
 	return from
 }
 
-// Closest returns the unapplied merges that concern a root most closely.
+// Closest returns the unapplied merges that affect a root most directly.
 func Closest(r rootstate.Range, root string) (from []record.Merge) {
 	best := rootstate.Possible
 	for _, m := range unapplied(r, root) {
@@ -156,7 +167,8 @@ func Closest(r rootstate.Range, root string) (from []record.Merge) {
 			c = rootstate.Direct
 		}
 		if c > best {
-			best, from = c, nil
+			best = c
+			from = nil
 		}
 		if c == best {
 			from = append(from, m)
@@ -175,7 +187,7 @@ func Join(merges, more []record.Merge) []record.Merge {
 	return merges
 }
 
-// Includes reports whether a merge is among some.
+// Includes reports whether merges has one with m's commit.
 func Includes(merges []record.Merge, m record.Merge) bool {
 	return slices.ContainsFunc(merges, func(other record.Merge) bool { return other.Commit == m.Commit })
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Remaining returns a range whose merges no longer list the changes that failed runs have applied for them.
+// Remaining returns the range without the changes that failed runs have already applied.
 func Remaining(r rootstate.Range, runs []record.Changes) rootstate.Range {
 	applied := appliedParts(runs)
 	r.Merges = slices.Clone(r.Merges)
@@ -69,8 +69,8 @@ func eachUnfinished(runs []record.Changes, visit func(Part, record.ResourceChang
 	}
 }
 
-// resumes reports whether an entry only finishes a merge's change. After a partial apply, values that
-// were unknown are known, a tainted object is replaced, and a half-replaced one is created.
+// resumes reports whether an entry only finishes a merge's partly applied change. It allows for what such an apply
+// alters: unknown values become known, a tainted object is replaced, and a half-replaced one is created.
 func (p Plan) resumes(now changeset.Entry, m record.Merge, last record.Result) bool {
 	edited := slices.Contains(p.Changed, now.Member)
 	approved := p.Approved[m.Commit].Doc
@@ -85,7 +85,8 @@ func (p Plan) resumes(now changeset.Entry, m record.Merge, last record.Result) b
 	if last.Partly == record.PartlyTainted || last.Partly == record.PartlyReplaced { // the new object has its values
 		then.Action = changeset.Create
 	}
-	if then.Action != now.Action && (!makesObject(then) || !makesObject(now)) {
+	bothMakeObject := makesObject(then) && makesObject(now)
+	if then.Action != now.Action && !bothMakeObject {
 		return false
 	}
 	return !dropsValue(then, now) && !addsValue(withEvidence(then, p.Approved[m.Commit].Evidence[now.Member]), now, edited)

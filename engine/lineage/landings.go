@@ -20,7 +20,7 @@ type Commit struct {
 type Landing struct {
 	From, To string
 	Merge    *record.Merge
-	// Applied is the apply that included it, if that is of one of the same commits.
+	// Applied is the apply that deployed it, if that apply's commit is in the same list.
 	Applied *record.Apply
 }
 
@@ -28,7 +28,8 @@ type Landing struct {
 func Landings(line []Commit) (all []Landing) {
 	var applied *record.Apply
 	for _, c := range line {
-		if c.Apply != nil || applied != nil && applied.Base == c.ID {
+		leftItsRange := applied != nil && applied.Base == c.ID
+		if c.Apply != nil || leftItsRange {
 			applied = c.Apply
 		}
 		if len(all) > 0 && all[len(all)-1].From != c.ID {
@@ -43,7 +44,8 @@ func Landings(line []Commit) (all []Landing) {
 	return all
 }
 
-// OnTopOf returns those of a range's commits that a plan made on base shows too.
+// OnTopOf returns base and the older commits, whose unapplied changes a plan made on base also shows. commits is newest
+// first.
 func OnTopOf(commits []string, base string) []string {
 	if i := slices.Index(commits, base); i >= 0 {
 		return commits[i:]
@@ -51,7 +53,8 @@ func OnTopOf(commits []string, base string) []string {
 	return nil
 }
 
-// Carried returns the stored records of the merges that are known to have changed one of some roots since its own commit.
+// Carried returns the stored records of the merges that are known to affect one of the roots, and that it has not
+// applied yet.
 func Carried(s rootstate.Span, roots []string) (carried []record.Merge) {
 	for _, m := range s.Merges {
 		carries := func(root string) bool {
@@ -64,8 +67,8 @@ func Carried(s rootstate.Span, roots []string) (carried []record.Merge) {
 	return carried
 }
 
-// Revocation returns who revoked a merged pull request, unless it was approved again before the merge. lines are
-// those of its op.
+// Revocation returns the last revocation of a merged pull request, unless it was approved again before the merge. lines
+// are the pull request's gate file.
 func Revocation(m record.Merge, lines []gate.Record) (last rootstate.Revocation, revoked bool) {
 	for _, l := range lines {
 		switch {

@@ -11,7 +11,7 @@ import "cmp"
 // Mark is the evidence that a branch was at a commit.
 type Mark int64
 
-// The marks. Any number of weaker ones counts for less than a stronger one.
+// The marks, weakest first. Their weights are so far apart that no sum of weaker ones reaches a stronger one.
 const (
 	// MarkRecorded is a commit with a merge record.
 	MarkRecorded Mark = 1 << (iota * 20)
@@ -36,12 +36,13 @@ type BranchRecords struct {
 	Timestamp func(commit string) string
 }
 
-// Mainline returns the path from tip that passes the best evidence, as runs of first parents, newest first.
-// Where paths are equal, it takes the first parent. The path ends above a commit that parents lacks,
-// and below is that commit, or "".
+// Mainline returns the path from tip through the most strongly marked commits, as runs of first parents, newest first.
+// In a tie it takes the first parent. The path stops at the first commit that is not a key of parents, and below is
+// that commit, or "".
 func Mainline(tip string, parents map[string][]string, records BranchRecords) (runs []CommitRun, below string) {
 	f := mainlineFinder{BranchRecords: records, parents: parents, best: make(map[string]*trail, len(parents))}
-	at, turned := tip, true
+	at := tip
+	turned := true
 	for {
 		own, inside := parents[at]
 		if !inside {
@@ -101,8 +102,8 @@ func (f mainlineFinder) trailOf(commit string) *trail {
 	return t
 }
 
-// compare weighs the marks that two trails do not share. Both have some if a pull request brings back the
-// commits that a force push removed. However many those are, the branch was on the other side more recently.
+// compare weighs the marks that two trails do not share. Both have some if a pull request brings back commits that a
+// force push removed. The trail with the newer record then wins, however many marks the other has.
 func (f mainlineFinder) compare(a, b *trail) int {
 	var onlyA, onlyB evidence
 	for a != b {
@@ -115,7 +116,9 @@ func (f mainlineFinder) compare(a, b *trail) int {
 		}
 	}
 	bySum := cmp.Compare(onlyA.sum, onlyB.sum)
-	if mark := onlyA.strongest; mark != onlyB.strongest || mark != MarkRecorded && mark != MarkApplied {
+	mark := onlyA.strongest
+	hasTimestamp := mark == MarkRecorded || mark == MarkApplied
+	if mark != onlyB.strongest || !hasTimestamp {
 		return bySum
 	}
 	return cmp.Or(cmp.Compare(f.Timestamp(onlyA.newest), f.Timestamp(onlyB.newest)), bySum)

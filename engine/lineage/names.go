@@ -14,7 +14,7 @@ type Names struct {
 	recorded map[string]string // timestamps by commit
 }
 
-// NamesOf takes all of an environment's merge records.
+// NamesOf returns the renames in an environment, given all its merge records.
 func NamesOf(merges []record.Merge) Names {
 	n := Names{recorded: map[string]string{}}
 	for _, m := range merges {

@@ -20,7 +20,7 @@ type Origin struct {
 
 type resourceKey struct{ member, address string }
 
-// OriginOf takes a nil plan if that is not known.
+// OriginOf returns a merge with the changes of its approved plan, which is nil if it is not known.
 func OriginOf(m record.Merge, approved *changeset.Document) Origin {
 	o := Origin{Merge: m}
 	if approved == nil {
@@ -60,14 +60,17 @@ func (o Origin) omits(member, address string) bool {
 func (all Origins) Pulls(applied changeset.Entry) []int {
 	var every, own []int
 	var earlier []changeset.Entry
-	explained, unknown := false, false // unknown: later plans may have inherited anything
+	explained := false
+	unknown := false // an earlier merge's plan is missing, so later plans may have inherited anything
 	for _, o := range slices.Backward(all) {
 		e, known := o.entries[resourceKey{applied.Member, applied.Address}]
 		changed := !o.omits(applied.Member, applied.Address)
-		switch leaves := o.leaves(applied.Member); {
+		switch didNotEdit := o.didNotEdit(applied.Member); {
 		case !known:
-			unknown = unknown || changed && !leaves
-		case leaves:
+			if changed && !didNotEdit {
+				unknown = true
+			}
+		case didNotEdit:
 			changed = !unknown && adds(e, applied, slices.Concat(earlier, all.edits(applied)))
 		default:
 			changed = !repeats(e, applied, earlier)
@@ -90,23 +93,24 @@ func (all Origins) Pulls(applied changeset.Entry) []int {
 	return own
 }
 
-// leaves reports that a merge did not edit a member. It can still change it through an upstream output.
-func (o Origin) leaves(member string) bool {
+// didNotEdit reports whether the merge is known not to have edited a member. It can still change it through an upstream
+// output.
+func (o Origin) didNotEdit(member string) bool {
 	return len(o.Changed) > 0 && !slices.Contains(o.Changed, member)
 }
 
-// edits returns what the merges that edited a resource's member planned for it.
+// edits returns the planned changes to a resource by the merges that edited its root.
 func (all Origins) edits(of changeset.Entry) (entries []changeset.Entry) {
 	for _, o := range all {
-		if e, known := o.entries[resourceKey{of.Member, of.Address}]; known && !o.leaves(of.Member) {
+		if e, known := o.entries[resourceKey{of.Member, of.Address}]; known && !o.didNotEdit(of.Member) {
 			entries = append(entries, e)
 		}
 	}
 	return entries
 }
 
-// repeats reports whether a planned change is an earlier one. Going back to one that was overwritten is
-// a change only if that is what applied.
+// repeats reports whether a planned change equals an earlier one. A change that restores overwritten values counts as
+// new only if those values were applied in the end.
 func repeats(e, applied changeset.Entry, earlier []changeset.Entry) bool {
 	if len(earlier) > 0 && sameChange(e, applied) {
 		earlier = earlier[len(earlier)-1:]
@@ -125,9 +129,10 @@ func adds(e, applied changeset.Entry, others []changeset.Entry) bool {
 		})
 }
 
-// sameChange takes sensitive values as different, since they are not stored.
+// sameChange treats sensitive values as different, because they are not stored.
 func sameChange(a, b changeset.Entry) bool {
 	return a.Action == b.Action && slices.EqualFunc(a.Attributes, b.Attributes, func(x, y changeset.Attribute) bool {
-		return x.Path == y.Path && !x.Sensitive && !y.Sensitive && x.After.Equal(y.After)
+		visible := !x.Sensitive && !y.Sensitive
+		return x.Path == y.Path && visible && x.After.Equal(y.After)
 	})
 }

@@ -32,14 +32,14 @@ func (o Others) HasRoot(root string) bool {
 	return inherited
 }
 
-// Share marks a part as one that some merges have a share in.
+// Share records that a part combines the pull request's own change with changes of the merges.
 func (o Others) Share(part Part, merges []record.Merge) {
 	if len(merges) > 0 {
 		o[part.Share()] = merges
 	}
 }
 
-// Sharing returns the merges that have a share in some change.
+// Sharing returns the merges that contribute to a change that the pull request also edits.
 func (o Others) Sharing() (merges []record.Merge) {
 	for _, from := range o.OnlyShares() {
 		merges = Join(merges, from)
@@ -47,7 +47,7 @@ func (o Others) Sharing() (merges []record.Merge) {
 	return merges
 }
 
-// OnlyShares leaves out what is wholly inherited.
+// OnlyShares returns the parts that were recorded with Share, without those that are wholly inherited.
 func (o Others) OnlyShares() Others {
 	shares := maps.Clone(o)
 	maps.DeleteFunc(shares, func(part Part, _ []record.Merge) bool { return !part.Shared })
@@ -60,10 +60,10 @@ type Plan struct {
 	// Sources has the hash of each root's inputs, and Changed the roots whose inputs the pull request changes.
 	Sources map[string]string
 	Changed []string
-	// Base has the merges below the plan, and how far each root has applied them.
+	// Base has the unapplied merges that the plan was made on, and how far each root has applied them.
 	Base rootstate.Range
-	// Runs are the applies at the commits of Base, and Approved has the approved plans of its merges by commit.
-	// They matter only if some change is shared without them.
+	// Runs are the applies at the commits of Base, and Approved has the approved plans of its merges by commit. They tell
+	// what a failed apply left, and are needed only if Split finds a shared change without them.
 	Runs     []record.Changes
 	Approved map[string]cover.Side
 	// Waiting has, by commit, the changes in the plans that have waited at the gates of those applies. They matter
@@ -73,15 +73,18 @@ type Plan struct {
 
 // Split returns the plan's own changes, as a merge record stores them, and the inherited ones.
 func (p Plan) Split() (own record.OwnChanges, others Others) {
-	own, others = record.OwnChanges{}, Others{}
-	planned, inherited := map[Part]bool{}, map[string][]record.Merge{}
+	own = record.OwnChanges{}
+	others = Others{}
+	planned := map[Part]bool{}
+	inherited := map[string][]record.Merge{}
 	remaining := Remaining(p.Base, p.Runs)
 	started := startedParts(p.Runs)
 	for _, e := range p.Doc.Entries {
 		if !Changing(e) || e.Member == project.RulesMember {
 			continue
 		}
-		part, effect := report.PartOf(e), effectOf(e, p.Sources[e.Member])
+		part := report.PartOf(e)
+		effect := effectOf(e, p.Sources[e.Member])
 		planned[part] = true
 		from := p.inheritedFrom(part, effect)
 		if len(from) == 0 {
@@ -126,9 +129,9 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 	return unlisted(p.Base, part.Root)
 }
 
-// leftBy returns the merges that cause a change which their records do not list: the deposed object of a failed
-// replacement, a revert of what has applied since, or a reader's change. In a root that the pull request can
-// change itself, a reader's change is one that has waited at a gate.
+// leftBy returns the merges that cause a change which their records do not list. It may be the deposed object of a
+// failed replacement, the revert of something that was applied meanwhile, or the result of a changed upstream output.
+// If the pull request could have caused it too, the last counts only if an earlier apply already waited with it.
 func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	part := report.PartOf(e)
 	reverts := undoing(p.Base, part)
@@ -142,8 +145,10 @@ func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 		return nil
 	case len(reverts) > 0:
 		return reverts
-	case (edited || slices.Contains(Readers(p.Doc), part.Root)) && !p.hasWaited(e):
-		return nil
+	case edited || slices.Contains(Readers(p.Doc), part.Root):
+		if !p.hasWaited(e) {
+			return nil
+		}
 	}
 	return Causes(p.Base, part.Root)
 }
@@ -161,7 +166,7 @@ func (p Plan) hasWaited(e changeset.Entry) bool {
 	return false
 }
 
-// undoing returns the newest unapplied merge that took a change back.
+// undoing returns the newest unapplied merge that reverted a change, or nil.
 func undoing(r rootstate.Range, part Part) []record.Merge {
 	merges := unapplied(r, part.Root)
 	if i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.Own[part.Root][part.Name] == record.Undone }); i >= 0 {
@@ -187,8 +192,8 @@ func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 	}
 }
 
-// OnlyUndoes reports whether a plan's own changes to a root only take back unapplied ones, or restore those of
-// an earlier merge. Otherwise the root has run some of what the plan reverts.
+// OnlyUndoes reports whether a plan's own changes to a root only cancel unapplied changes, or restore those of an
+// earlier merge. If not, the root has already applied some of what the plan reverts.
 func OnlyUndoes(base rootstate.Range, own record.OwnChanges, root string) bool {
 	for name, effect := range own[root] {
 		restores := func(m record.Merge) bool { return m.Own[root][name] == effect }
@@ -210,7 +215,8 @@ func NotIn(m record.Merge, doc *changeset.Document) Others {
 		if _, own := m.Own[part.Root][part.Name]; own || !Changing(e) || part.Root == project.RulesMember {
 			continue
 		}
-		if others[part] = nil; m.Own[part.Root] == nil && !slices.Contains(m.Changed, part.Root) {
+		others[part] = nil
+		if m.Own[part.Root] == nil && !slices.Contains(m.Changed, part.Root) {
 			others[Part{Root: part.Root}] = nil
 		}
 	}
@@ -222,12 +228,13 @@ func effectOf(e changeset.Entry, source string) string {
 	var text strings.Builder
 	for _, a := range e.Attributes {
 		value, _ := a.After.MarshalJSON() // an absent value has no text
-		if fmt.Fprintf(&text, "%q %s\n", a.Path, value); a.Sensitive {
+		fmt.Fprintf(&text, "%q %s\n", a.Path, value)
+		if a.Sensitive {
 			text.WriteString(source)
 		}
 	}
 	return string(e.Action) + " " + rootstate.ShortHash(text.String())
 }
 
-// Changing reports whether an entry changes anything. A pure package may not import changes.Changing.
+// Changing reports whether an entry changes anything.
 func Changing(e changeset.Entry) bool { return e.Action != changeset.NoOp || e.Importing }

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// ChangedFile is one that a commit adds to a root, or deletes anywhere.
+// ChangedFile is a file that a commit adds to a new root, or deletes anywhere.
 type ChangedFile struct {
 	Path string
-	Text string // of settings
+	Text string // the content, for a settings file
 	// Config marks Terraform code. Addresses are its resources and module calls, also the former ones of moved blocks.
 	Config    bool
 	Addresses []string
@@ -23,7 +23,7 @@ type ChangedFile struct {
 // MayHaveMoved reports whether a deleted file may be what a new root was before. Names such as main.tf are in
 // every root, so a name decides only where the content cannot.
 func MayHaveMoved(added, deleted []ChangedFile) bool {
-	if len(added) == 1 && !added[0].Config { // a rule matches the file, so its name is the root's
+	if len(added) == 1 && !added[0].Config { // a root rule matches the file, so the root is named after it
 		return slices.ContainsFunc(deleted, func(old ChangedFile) bool { return path.Base(old.Path) == path.Base(added[0].Path) })
 	}
 	var addresses []string
@@ -32,13 +32,14 @@ func MayHaveMoved(added, deleted []ChangedFile) bool {
 	}
 	return slices.ContainsFunc(deleted, func(old ChangedFile) bool {
 		return shareAny(old.Addresses, addresses) || slices.ContainsFunc(added, func(now ChangedFile) bool {
-			return path.Base(old.Path) == path.Base(now.Path) && continues(old, now, len(addresses) > 0)
+			return path.Base(old.Path) == path.Base(now.Path) && mayBeSameFile(old, now, len(addresses) > 0)
 		})
 	})
 }
 
-// continues compares two files of one name. hasCode says that the new root has resources in its own files.
-func continues(old, now ChangedFile, hasCode bool) bool {
+// mayBeSameFile reports whether an added file may be a deleted one of the same name. hasCode says that the new root has
+// resources in its own files.
+func mayBeSameFile(old, now ChangedFile, hasCode bool) bool {
 	switch {
 	case !old.Config && !IsToolSettings(old.Path):
 		return false
@@ -50,8 +51,8 @@ func continues(old, now ChangedFile, hasCode bool) bool {
 	return shareAny(settingsIn(old.Text), settingsIn(now.Text))
 }
 
-// IsToolSettings reports whether a file can make a deployment of code that was copied or is shared. Hidden files,
-// such as the lock file, configure tools.
+// IsToolSettings reports whether a file may hold the settings, such as variables or a backend, that make shared code a
+// deployment of its own. Hidden files, such as the lock file, do not.
 func IsToolSettings(file string) bool {
 	return !strings.HasPrefix(path.Base(file), ".") &&
 		slices.Contains([]string{".tfvars", ".tfbackend", ".hcl", ".conf", ".config", ".json", ".yaml", ".yml"}, path.Ext(file))
