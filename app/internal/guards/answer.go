@@ -19,7 +19,7 @@ type GateAnswer struct {
 	Op         string        `json:"op"`
 	Gate       string        `json:"gate"`
 	Env        string        `json:"env"`
-	Member     string        `json:"member,omitempty"`
+	Member     string        `json:"member,omitempty"` // the workspace project
 	Digest     digest.Digest `json:"digest"`
 	Sources    string        `json:"sources,omitempty"` // hash of the plan's sources and evidence
 	Approved   bool          `json:"approved"`
@@ -29,7 +29,7 @@ type GateAnswer struct {
 	Reason    string    `json:"reason,omitempty"`
 	Code      gate.Code `json:"reasonCode,omitempty"` // why the gate is closed
 	ExpiresAt string    `json:"expiresAt,omitempty"`
-	Warning   string    `json:"warning,omitempty"` // of the ledger
+	Warning   string    `json:"warning,omitempty"` // from writing the ledger
 	// Shut reports that no approval can open the gate.
 	Shut bool `json:"-"`
 	// SignFlags is not empty if the gate requires signatures.
@@ -37,7 +37,7 @@ type GateAnswer struct {
 
 	revokedBy string
 	passed    *record.DeployedGate
-	plan      *cover.Side // nil if the gate binds none
+	plan      *cover.Side // nil if the gate has no plan
 }
 
 // WithPlan returns an answer with the plan at its gate.
@@ -46,7 +46,8 @@ func WithPlan(a GateAnswer, plan cover.Side) GateAnswer {
 	return a
 }
 
-// Offer returns that of a closed gate, for a shell. from is the directory that has its plan, or "".
+// Offer returns the `chant approve` command for a closed gate, with the highlights of its plan. from is the directory
+// that has the plan, or "".
 func Offer(a GateAnswer, from string) note.Offer {
 	line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources, Env: a.Env, Member: a.Member, From: from, Sign: a.SignFlags != ""}
 	return note.NewOffer(line, AskedOf(*cmp.Or(a.plan, &cover.Side{})))
@@ -58,7 +59,7 @@ func Passed(a GateAnswer) *record.DeployedGate { return a.passed }
 // RevokedBy returns who revoked the approval of a closed gate, or "".
 func RevokedBy(a GateAnswer) string { return a.revokedBy }
 
-// Answer calls [Ask], and returns the result in the form that deployments print.
+// Answer calls [AskGate], and returns the result in the form that deployments print.
 func (q Question) Answer(ctx context.Context) (GateAnswer, error) {
 	outcomes, err := AskGate(ctx, q)
 	if err != nil {

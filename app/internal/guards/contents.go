@@ -9,9 +9,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithContents returns p with the components, vars and other environments of a commit, so that a newer
-// commit decides only who approves. If the commit lacks the environment, declared is false and p is
-// unchanged. An invalid declaration leaves p unchanged too, because its commit fails to plan.
+// WithContents returns p with the components, vars and other environments that a commit declares, so that a newer
+// commit's policy decides only who approves. If the commit lacks the environment, declared is false and p is unchanged.
+// An invalid declaration leaves p unchanged too, because its commit fails to plan.
 func WithContents(ctx context.Context, site *repository.Site, p Policy, commit string) (_ Policy, declared bool, err error) {
 	d, err := site.Declaration(ctx, commit)
 	if errors.Is(err, project.ErrNoDeclaration) {
@@ -29,9 +29,12 @@ func WithContents(ctx context.Context, site *repository.Site, p Policy, commit s
 	named := func(e project.Env) bool { return e.Name == p.Env.Name }
 	envs := d.Envs(p.Env.Name)
 	own := &envs[slices.IndexFunc(envs, named)]
-	p.Env.Components, p.Env.Vars = own.Components, own.Vars
+	p.Env.Components = own.Components
+	p.Env.Vars = own.Vars
 	if i := slices.IndexFunc(p.Envs, named); i >= 0 {
-		own.Gate, own.WaveGate = p.Envs[i].Gate, p.Envs[i].WaveGate // Rule reads them
+		// Policy.Rule reads these names.
+		own.Gate = p.Envs[i].Gate
+		own.WaveGate = p.Envs[i].WaveGate
 	}
 	p.Envs = envs
 	return p, true, nil
@@ -40,6 +43,9 @@ func WithContents(ctx context.Context, site *repository.Site, p Policy, commit s
 // Declares reports whether a declaration has a policy's environment, on its branch.
 func Declares(d *project.Declaration, p Policy) bool {
 	named := func(e project.Env) bool { return e.Name == p.Env.Name }
-	// The default environment has every component, so it cannot stand for one of several.
-	return slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) && (d.HasEnvs() || len(p.Envs) <= 1)
+	if !slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) {
+		return false
+	}
+	// The default environment has every component, so it cannot replace one of several.
+	return d.HasEnvs() || len(p.Envs) <= 1
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// explainMismatch returns Outcome.Difference. It suggests volatile once a second approval has missed
-// the plan, because only then is it likely that no approval ever will match.
+// explainMismatch returns Outcome.Difference. It suggests the volatile setting only after a second approval has failed
+// to match, because only then is it likely that a value changes in every plan.
 func explainMismatch(snap *ledger.Snapshot, prefix string, v gate.Verdict, now gate.Plan) string {
 	if v.Basis.PlanDigest.IsZero() || now.Doc == nil {
 		return ""

@@ -40,10 +40,11 @@ func (s Shown) Side(doc *changeset.Document) cover.Side {
 // Hash is what an approval carries beside the digest. It is "" without sources.
 func (s Shown) Hash() string { return s.Side(nil).Hash() }
 
-// Bind returns an approval with the commits that the plan was made from.
+// Bind returns the approval with the commits that the plan was made from.
 func (s Shown) Bind(a gate.Approval) gate.Approval {
 	if s.Origin != nil {
-		a.Head, a.Base = s.Origin.Head, s.Origin.Base
+		a.Head = s.Origin.Head
+		a.Base = s.Origin.Base
 	}
 	return a
 }
@@ -85,7 +86,8 @@ func ApprovalFiles(prefix string, doc *changeset.Document, s Shown) ([]ledger.Fi
 	if err != nil {
 		return nil, "", err
 	}
-	s.SourcesV1, s.Origin = nil, nil
+	s.SourcesV1 = nil
+	s.Origin = nil
 	body, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
 		return nil, "", fmt.Errorf("encoding the approved sources: %w", err)
@@ -102,7 +104,7 @@ type Origin struct {
 	// Head was merged into Base, the tip of the base branch.
 	Head string `json:"head"`
 	Base string `json:"base"`
-	// Started determines which applies the plan may have missed.
+	// Started is when planning began. The plan may not reflect an apply that ran after that.
 	Started time.Time `json:"started"`
 	// Engines has each member's planner version. Nothing marks the members with nothing to apply.
 	Engines map[string]string `json:"engines"`
@@ -111,9 +113,9 @@ type Origin struct {
 	Changed []string `json:"changed,omitempty"`
 	// Renamed has the new name of each root or command that Head renames.
 	Renamed map[string]string `json:"renamed,omitempty"`
-	// Uses has, by root, the commits up to Base that edited inputs which are new to it, and whose code has not run
-	// everywhere. It also has those that edited any of its inputs and had no record yet.
+	// Uses lists, by root, unapplied commits up to Base whose code the pull request brings into that root, as by calling a
+	// module that they edited. It also lists the commits that edited the root's inputs and had no merge record yet.
 	Uses map[string][]string `json:"uses,omitempty"`
-	// Rules is the key of the policies and owners that checked the plan.
+	// Rules identifies the policies and owner rules that the plan was checked against.
 	Rules string `json:"rules,omitempty"`
 }

@@ -1,5 +1,15 @@
 // Package guards checks what may stop a step: gates that lack approvals, invalid signatures, and locked states.
-// It reads the facts from the ledger, and stores the plans that people are asked to approve.
+// It reads the facts from the ledger and the forge, lets package gate decide, and stores the plans that users are
+// asked to approve. Start at [AskGate].
+//
+// It uses these terms:
+//
+//   - The ledger is the git branch where chant keeps its records. A prefix is one workspace project's directory on it.
+//   - A gate is a point where a run waits for an approval. Its op names the pull request, commit or workflow.
+//   - A member is one root or step in a plan. A plan's document lists its changes, and the digest hashes that.
+//   - Sources are the hashes of the files and settings that a plan was made from. Evidence is stored with them.
+//   - An approve line is the `chant approve` command for one plan.
+//   - A declaration is chant's configuration in the repository. Central rules are set by the server.
 package guards
 
 import (
@@ -19,18 +29,17 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Policy is the rules for one environment's gates, from the trusted declarations.
+// Policy has the approval settings of one environment's gates, from the declarations on the trusted branch.
 type Policy struct {
 	Env project.Env `json:"env"`
-	// ReviewRules: only people who reviewed and did not write the change count.
+	// ReviewRules reports that only users who reviewed the change and did not write it can approve it.
 	ReviewRules bool `json:"reviewRules"`
-	// Refuse names settings this version does not enforce; with one, no gate of
-	// the env opens.
+	// Refuse names the settings that this version cannot enforce. While there is one, no gate of the environment opens.
 	Refuse []string `json:"refuse"`
-	// Paths are those a pull request is planned for; empty means all.
+	// Paths limits planning to pull requests that change one of them. Empty means all.
 	Paths []string `json:"paths"`
-	// OnlyEnv: no other env declares a gate of this name, so a line without an
-	// environment can mean only this one.
+	// OnlyEnv reports that no other environment declares a gate of this name, so an approval that names no environment can
+	// only mean this one.
 	OnlyEnv bool `json:"onlyEnv"`
 	// Envs are all declared environments.
 	Envs []project.Env `json:"envs,omitempty"`
@@ -38,8 +47,8 @@ type Policy struct {
 	Identity *project.Identity `json:"identity,omitempty"`
 }
 
-// Rule returns the quorum and signature rule of a gate. Every gate of a pull request or a green commit
-// has the rule of the environment's declared gate too, so a --gate flag cannot remove it.
+// Rule returns the quorum and signature requirements of a gate. Every gate of a pull request or a merged commit also
+// has those of the environment's declared gate, so that a --gate flag cannot remove them.
 func (p Policy) Rule(op, gateName string) project.ApprovalRule {
 	names := []string{gateName}
 	for _, e := range append([]project.Env{p.Env}, p.Envs...) {
@@ -72,14 +81,13 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	}
 }
 
-// InForce returns a policy with the rules that hold beside it: the server's, and the earlier ones whose change
-// nobody has approved.
-func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, member string) (Policy, error) {
-	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, member)
+// InForce tightens a policy with the central rules, and with earlier settings whose change nobody has approved.
+func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, projectName string) (Policy, error) {
+	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, projectName)
 	return Under(Beside(p, held...), repository.Enforced(site, p.Env.Name)), err
 }
 
-// Under returns a policy under which some rules of the server hold too.
+// Under tightens a policy with central rules.
 func Under(p Policy, rules []project.CentralRule) Policy {
 	if len(rules) > 0 {
 		p.Env = central.Tighten(p.Env, rules)
@@ -88,7 +96,7 @@ func Under(p Policy, rules []project.CentralRule) Policy {
 	return p
 }
 
-// Beside returns a policy under which the rules of some earlier declarations hold too.
+// Beside tightens a policy with the approval settings of earlier declarations.
 func Beside(p Policy, earlier ...*project.Declaration) Policy {
 	for _, d := range earlier {
 		p.Env, p.Identity = p.Env.Beside(p.Identity, d)
@@ -105,7 +113,7 @@ func GateQuery(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query
 	}
 }
 
-// GateLines reads the file of one op.
+// GateLines reads the gate file of one op.
 func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) {
 	data, _, err := snap.Read(gate.Path(prefix, op))
 	if err != nil {
@@ -164,8 +172,12 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 		return side, err
 	}
 	doc, err := changeset.Parse(data)
-	if err != nil || !doc.Verify() && !vouched || !digest.Same(doc.Digest, d) {
+	if err != nil {
 		return side, nil //nolint:nilerr // an invalid document counts as missing
+	}
+	trusted := doc.Verify() || vouched
+	if !trusted || !digest.Same(doc.Digest, d) {
+		return side, nil
 	}
 	side.Doc = doc
 	if sourcesHash == "" {
@@ -175,8 +187,8 @@ func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sources
 	return shown.Side(doc), err
 }
 
-// SideUnder loads the plan of an approval at any gate. Under a rule that requires signatures, it
-// leaves out what the signature does not bind.
+// SideUnder loads the plan that an approval was given for, at any gate. If the gate requires signatures, it leaves out
+// the parts that the signature does not cover.
 func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, approval gate.Record) (cover.Side, error) {
 	shown, err := readEvidence(snap, prefix, approval.Sources)
 	side := shown.Side(ApprovedDocument(snap, prefix, approval))
@@ -207,6 +219,7 @@ func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Mer
 	if err != nil {
 		return nil, err
 	}
-	rule.NeedReview, rule.Reviewers = true, reviewers
+	rule.NeedReview = true
+	rule.Reviewers = reviewers
 	return rule, nil
 }

@@ -19,7 +19,8 @@ type ManualGates struct {
 	Authors applygates.Deployment // needed under the review rule
 }
 
-// Question applies the environment's approvers, and every rule declared for the gate.
+// Question returns the question at a named gate, with the environment's approvers and that gate's declared
+// requirements.
 func (m ManualGates) Question(op, name string, d digest.Digest, description string) Question {
 	p := m.Policy
 	p.Identity = m.Binds.Identity
@@ -27,7 +28,8 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	if m.Authors.Unknown != "" {
 		p.Refuse = []string{"requireReview"}
 	}
-	p.Env.Gate, p.Env.WaveGate = name, ""
+	p.Env.Gate = name
+	p.Env.WaveGate = ""
 	q := GateQuery(m.Stage, p, op, d)
 	q.Rule = rule
 	review := m.review()
@@ -44,7 +46,8 @@ func (m ManualGates) review(roots ...string) *gate.ReviewRule {
 	return m.Authors.Rule(roots...)
 }
 
-// Composition returns the question at a component's gate about its declaration and sources, when there is no plan yet.
+// Composition returns the question at a component's gate step. There is no plan yet, so the approval is of the
+// component's declaration and sources.
 func (m ManualGates) Composition(c *project.Component, g *project.GateStep, source digest.Digest) (Question, error) {
 	composed, err := c.DeployDigest(m.Policy.Env.Name, m.Policy.Env.Vars, source.String())
 	if err != nil {

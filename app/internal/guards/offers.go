@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// CodeRow returns what a member's plan runs as a report has it, or nil if it runs nothing.
+// CodeRow returns the report's row for the provisioners, programs and deferred reads in a member's plan, or nil if it
+// has none.
 func CodeRow(code terraform.RunsCode) *report.RunsCode {
 	if len(code.Provisioners) == 0 && len(code.External) == 0 && !code.HasDeferredReads {
 		return nil
@@ -21,7 +22,7 @@ func CodeRow(code terraform.RunsCode) *report.RunsCode {
 	return row
 }
 
-// AskedOf returns a plan in the form that an offer takes.
+// AskedOf converts a plan to the input of note.NewOffer.
 func AskedOf(plan cover.Side) note.Asked {
 	asked := note.Asked{Document: plan.Doc, RunsCode: map[string]report.RunsCode{}}
 	for member, code := range plan.Code {
@@ -32,7 +33,7 @@ func AskedOf(plan cover.Side) note.Asked {
 	return asked
 }
 
-// AskedOnLedger returns the plan that waits under a line. stored is false if the ledger should have it and does
+// AskedOnLedger returns the plan that an approve line refers to. stored is false if the ledger should have it and does
 // not, as for a plan that seems to show a secret.
 func AskedOnLedger(snap *ledger.Snapshot, prefix, env string, line report.Line) (_ note.Asked, stored bool) {
 	if line.Sources == "" { // the gate binds no plan
@@ -43,10 +44,11 @@ func AskedOnLedger(snap *ledger.Snapshot, prefix, env string, line report.Line) 
 	return AskedOf(shown.Side(doc)), doc != nil && shown.Sources != nil
 }
 
-// NotOnLedger stands in for the highlights of a plan that AskedOnLedger does not find.
+// NotOnLedger is printed instead of the highlights of a plan that AskedOnLedger does not find.
 const NotOnLedger = "The ledger does not have this plan, so read it in the note or the report of its run first."
 
-// OfferText returns a line for a shell after what its plan destroys and runs, as the end of a message.
+// OfferText returns the end of a message that asks for an approval: what the plan destroys and runs, then the approve
+// line.
 func OfferText(snap *ledger.Snapshot, prefix, env string, line report.Line) string {
 	plan, stored := AskedOnLedger(snap, prefix, env, line)
 	o := note.NewOffer(line, plan)

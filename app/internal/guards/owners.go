@@ -15,8 +15,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithNeeds completes f.Owners, unless there are no rules or objections. known are plans that the ledger
-// may lack. The first of f.Plan and known is the one that the gate is asked about.
+// WithNeeds fills in f.Owners with the owners and waivers that plans need. It does nothing if there is no owner rule,
+// policy or objection. known are plans that the ledger may lack. The gate is asked about f.Plan, or else about
+// known[0].
 func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts, rules []project.Rule, known ...gate.Plan) gate.Facts {
 	if f.Plan != nil {
 		known = slices.Insert(known, 0, *f.Plan)
@@ -50,7 +51,8 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 	return f
 }
 
-// HaveObjections reports whether any of some lines is about a plan with an objection, which needs no declared rule.
+// HaveObjections reports whether any of the lines is a waiver, or is about a plan with an objection. Such a plan needs
+// a waiver even if no policy is declared any more.
 func HaveObjections(snap *ledger.Snapshot, prefix string, lines []gate.Record) bool {
 	var hashes []string
 	for _, l := range lines {
@@ -95,7 +97,8 @@ func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 		}
 		f.Owners.Related = append(f.Owners.Related, lines...)
 	}
-	candidates, needs := gate.Candidates(q, f), f.Owners.Needs
+	candidates := gate.Candidates(q, f)
+	needs := f.Owners.Needs
 	for _, r := range candidates {
 		needs = slices.Concat(needs, f.Owners.NeedsOf(r))
 	}
@@ -107,7 +110,7 @@ func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 	return f, nil
 }
 
-// Objections returns the needs that a waiver can name in the plan with a hash, or nil if that plan is not known.
+// Objections returns what can be waived in the plan with a source hash, or nil if that plan is not known.
 func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.Need {
 	if shown.Hash() != hash {
 		shown, _ = readEvidence(snap, prefix, hash)
@@ -118,7 +121,8 @@ func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.
 	return append([]gate.Need{}, gate.Plan{Side: shown.Side(nil)}.Needs(nil)...)
 }
 
-// Owners returns the question at the gate that asks a root's owners in a run without a pull request. No other gate of such a run does.
+// Owners returns the question at a root's owners gate. In a run without a pull request, that is the only gate that asks
+// for owners.
 func (m ManualGates) Owners(component, commit string, plan cover.Side) Question {
 	member := plan.Doc.Members[0].Member
 	q := m.Question(component, applygates.OwnersName(member), plan.Doc.Digest, "owners and policies of "+member)

@@ -18,7 +18,7 @@ import (
 // Question is one gate, checked for one digest.
 type Question struct {
 	Site        *repository.Site
-	Member      string // of the workspace
+	Member      string // the workspace project
 	Query       gate.Query
 	Approvers   *repository.Approvers
 	Timeout     time.Duration
@@ -27,8 +27,8 @@ type Question struct {
 	Plan *gate.Plan
 	// Attempted reports that an apply of this commit has started before, and did not finish.
 	Attempted bool
-	// Members, if set, lets the approval of an earlier plan open the gate if it covers them. What an earlier
-	// attempt applied is missing from the new plan, which changes its digest.
+	// Members, if set, lets the approval of an earlier plan open the gate if it covers these members. A retry needs this:
+	// its plan lacks what was already applied, and so has another digest.
 	Members []string
 	// Optional only stores the plan, so that it can be approved. Nobody is asked to, and nothing is decided.
 	Optional bool
@@ -38,7 +38,7 @@ type Question struct {
 	unknownAuthors string
 }
 
-// About names the plan that the digest is of. An approval then has to match its sources.
+// About returns the question with the plan that its digest is of. An approval must then match the plan's sources too.
 func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
 	q.Plan = &gate.Plan{Side: plan, Nothing: nothing}
 	return q
@@ -46,11 +46,12 @@ func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
 
 // AtStep takes the timeout and the description from a gate step.
 func (q Question) AtStep(g *project.GateStep) Question {
-	q.Timeout, q.Description = g.Timeout, g.Description
+	q.Timeout = g.Timeout
+	q.Description = g.Description
 	return q
 }
 
-// SignFlags returns the flag that an approval needs under a rule.
+// SignFlags returns the flag for an approve line if the gate requires signatures, and otherwise "".
 func SignFlags(rule project.ApprovalRule) string {
 	if !rule.Signed() {
 		return ""
@@ -73,8 +74,8 @@ type Outcome struct {
 	Earlier digest.Digest
 }
 
-// AskGate decides different gates of one repository on the remote's ledger. With one push, it records that
-// the closed ones wait.
+// AskGate decides several gates of one repository on the remote ledger. In one push, it records that the closed ones
+// are waiting.
 func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
 	outcomes := make([]Outcome, len(questions))
 	var undecided []int

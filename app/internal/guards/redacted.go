@@ -11,7 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// readPlanFile reads a document or its sources. Only an audit's snapshot vouches for a redacted one.
+// readPlanFile reads a plan's document or sources. vouched reports that the file was redacted and is to be trusted
+// although its hash no longer matches. Only an audit's snapshot does that.
 func readPlanFile(snap *ledger.Snapshot, file string) (data []byte, found, vouched bool, err error) {
 	data, found, err = snap.Read(file)
 	if snap.Vouched(file) {
@@ -42,7 +43,8 @@ func Redacted(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash
 	return false
 }
 
-// ChangedFindings returns, by the ID of each objection that a redaction reworded, the ID that it had before.
+// ChangedFindings maps the new ID of each objection whose text a redaction changed to its old ID. before and after are
+// the sources file around that redaction.
 func ChangedFindings(before, after []byte) map[string]string {
 	var then, now Shown
 	findings := map[string]string{}

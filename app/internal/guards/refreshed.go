@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// beforeRefresh returns an open outcome if the gate is open for the plan as an earlier refresh had it. The digest of
-// a change can differ each time, so its approval could otherwise never open the gate. now is the verdict on q.
+// beforeRefresh returns an open outcome if the approved plan differs from this one only in computed values. Those can
+// change the digest at every refresh, so the gate might otherwise never open. now is the verdict on q.
 func (q Question) beforeRefresh(ctx context.Context, snap *ledger.Snapshot, now gate.Verdict) (closed Outcome, _ error) {
 	if q.Plan == nil || now.Code != gate.CodeOtherDigest || now.Basis == nil {
 		return closed, nil
@@ -30,7 +30,7 @@ func (q Question) beforeRefresh(ctx context.Context, snap *ledger.Snapshot, now 
 	return Outcome{Verdict: v, Earlier: q.Query.Digest}, nil
 }
 
-// StillOpen decides a gate that has opened again on a snapshot of the ledger, and writes nothing.
+// StillOpen checks on a snapshot of the ledger that a gate which opened is still open. It writes nothing.
 func (q Question) StillOpen(ctx context.Context, snap *ledger.Snapshot) (bool, error) {
 	v, err := DecideGate(ctx, snap, project.LedgerPrefix(q.Member), q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
 	if err != nil || v.Open {

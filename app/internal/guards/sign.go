@@ -56,7 +56,7 @@ func (k SSHKeygen) Sign(ctx context.Context, payload []byte, listed []string) (s
 		return "", err
 	}
 	cmd := k.command(ctx, cmp.Or(k.output(ctx, "git", "config", "--type=path", "gpg.ssh.program"), "ssh-keygen"), "-Y", "sign", "-n", gate.Namespace, "-f", key, file)
-	cmd.Stderr = quiet{k.Prompts}
+	cmd.Stderr = promptFilter{k.Prompts}
 	if err := cmd.Run(); errors.Is(err, exec.ErrNotFound) {
 		return "", fmt.Errorf("--sign needs OpenSSH 8.2 or newer: %w", err)
 	} else if err != nil {
@@ -86,7 +86,8 @@ func fingerprint(text []byte) string {
 
 func (k SSHKeygen) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = k.Dir, k.Environ
+	cmd.Dir = k.Dir
+	cmd.Env = k.Environ
 	return cmd
 }
 
@@ -99,11 +100,11 @@ func (k SSHKeygen) output(ctx context.Context, name string, args ...string) stri
 	return strings.TrimSpace(string(out))
 }
 
-// quiet passes on ssh-keygen's errors and prompts, but not its lines about the temporary file.
-type quiet struct{ to io.Writer }
+// promptFilter passes on ssh-keygen's errors and prompts, but not its lines about the temporary file.
+type promptFilter struct{ to io.Writer }
 
 // Write implements io.Writer.
-func (q quiet) Write(p []byte) (int, error) {
+func (q promptFilter) Write(p []byte) (int, error) {
 	for line := range strings.Lines(string(p)) {
 		if !strings.HasPrefix(line, "Signing file ") && !strings.HasPrefix(line, "Write signature to ") {
 			fmt.Fprint(q.to, line)

@@ -13,15 +13,15 @@ import (
 
 // VerifySignature returns the fingerprint of the key that signed an approval, or "" if the approval has no
 // valid signature. It does not check who owns the key.
-func VerifySignature(r gate.Record, member string) string {
-	payload, err := r.Payload(member)
+func VerifySignature(r gate.Record, projectName string) string {
+	payload, err := r.Payload(projectName)
 	if err != nil {
 		return ""
 	}
 	return VerifySignedPayload(r.Signature(), payload)
 }
 
-// VerifySignedPayload is Verify for any armored signature.
+// VerifySignedPayload is VerifySignature for any payload and armored signature.
 func VerifySignedPayload(signature string, payload []byte) string {
 	sig, err := sshsig.Unarmor([]byte(signature))
 	if err != nil || sshsig.Verify(bytes.NewReader(payload), sig, sig.PublicKey, sig.HashAlgorithm, gate.Namespace) != nil {

@@ -1,6 +1,7 @@
 package guards
 
-// This file locks roots, on the ledger, whose newest state exists on only one machine.
+// This file locks a root whose newest state exists on only one machine, so that no other machine plans from a stale
+// state. The locks are on the ledger.
 
 import (
 	"context"
@@ -25,8 +26,8 @@ type StateLocks struct {
 }
 
 // StateLocksOf returns the locks of one project in one environment.
-func StateLocksOf(st *stage.Stage, site *repository.Site, member, env string) StateLocks {
-	return StateLocks{st, site, project.LedgerPrefix(member), env}
+func StateLocksOf(st *stage.Stage, site *repository.Site, projectName, env string) StateLocks {
+	return StateLocks{st, site, project.LedgerPrefix(projectName), env}
 }
 
 // ReadGroupLocks reads an environment's lock record.
@@ -42,7 +43,9 @@ func ReadGroupLocks(snap *ledger.Snapshot, prefix, env string) (record.Groups, e
 func groupsIn(snap *ledger.Snapshot, path string) (groups record.Groups, found bool, err error) {
 	data, found, err := snap.Read(path)
 	_, unfit := errors.AsType[*git.UnfitError](err)
-	if err != nil && !unfit || !found && !unfit {
+	// An unfit file, such as one that is too large, exists. It is reported as unreadable below.
+	absent := err != nil || !found
+	if absent && !unfit {
 		return record.Groups{}, false, err
 	}
 	if err == nil {
@@ -92,7 +95,7 @@ func (at StateLocks) Update(ctx context.Context, message string, move func(*reco
 	}))
 }
 
-// Locked maps locked members to the reason.
+// Locked has, by member, the reason why it is locked.
 type Locked map[string]error
 
 // LockedError identifies the lock that blocks a member.
@@ -113,8 +116,8 @@ func (o Locked) Add(members []string, lockID string, why error) {
 	}
 }
 
-// Spread locks every declared member if a locked one is no longer declared, since it may have been
-// renamed.
+// Spread locks every declared member if a locked one is no longer declared, because any of them may be that one under a
+// new name.
 func (o Locked) Spread(declared []string) {
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		if slices.Contains(declared, name) {

@@ -16,7 +16,7 @@ import (
 // unhiddenQuery returns the query and the plan as they were before the hiding. ok is false if they are the same.
 func unhiddenQuery(q gate.Query, plan cover.Side) (_ gate.Query, earlier cover.Side, ok bool) {
 	earlier, ok = plan.BeforeHiding()
-	if ok && digest.Same(q.Digest, plan.Doc.Digest) { // that of a round or a wave does not change
+	if ok && digest.Same(q.Digest, plan.Doc.Digest) { // the digest of a round or a wave does not change
 		q.Digest = earlier.Doc.Digest
 	}
 	return q, earlier, ok

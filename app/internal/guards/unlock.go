@@ -16,7 +16,7 @@ import (
 
 // UnlockedGroup describes a released lock.
 type UnlockedGroup struct {
-	Env, Member string // Member is that of the workspace
+	Env, Member string // Member is the workspace project
 	Group       record.OpenGroup
 }
 
@@ -53,9 +53,9 @@ func noSuchLock(lockID string) error {
 	return repository.Refusef("no lock with ID %s; it was recovered automatically or already unlocked", lockID)
 }
 
-// findLock searches all environments of a project and its members. An unreadable record is an error
-// only if no other has the lock.
-func findLock(snap *ledger.Snapshot, prefix, member, lockID string) (UnlockedGroup, bool, error) {
+// findLock searches all environments of a workspace project, and of the projects nested in it. An unreadable record is
+// an error only if no other has the lock.
+func findLock(snap *ledger.Snapshot, prefix, projectName, lockID string) (UnlockedGroup, bool, error) {
 	files, err := snap.List(prefix + record.GroupsDir)
 	if err != nil {
 		return UnlockedGroup{}, false, err
@@ -72,7 +72,7 @@ func findLock(snap *ledger.Snapshot, prefix, member, lockID string) (UnlockedGro
 		}
 		for _, o := range groups.Open {
 			if o.ID == lockID {
-				return UnlockedGroup{Env: groups.Env, Member: member, Group: o}, true, nil
+				return UnlockedGroup{Env: groups.Env, Member: projectName, Group: o}, true, nil
 			}
 		}
 	}
@@ -85,7 +85,7 @@ func findLock(snap *ledger.Snapshot, prefix, member, lockID string) (UnlockedGro
 		if !isDir {
 			continue
 		}
-		found, ok, err := findLock(snap, prefix+"_members/"+dir, strings.TrimPrefix(member+"/"+name, "/"), lockID)
+		found, ok, err := findLock(snap, prefix+"_members/"+dir, strings.TrimPrefix(projectName+"/"+name, "/"), lockID)
 		if _, is := errors.AsType[GroupsUnreadableError](err); is {
 			unreadable = cmp.Or(unreadable, err)
 			continue

@@ -17,7 +17,7 @@ type unpushedStates struct {
 	commit string
 }
 
-// Keeper locks the roots whose states the driver could not push during an apply of commit.
+// Keeper returns an engine.Keeper that locks each root whose state the backend rejects during an apply of commit.
 func (at StateLocks) Keeper(commit string) engine.Keeper { return unpushedStates{at, commit} }
 
 // Keep implements engine.Keeper.

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// waitingAuthors tells chant approve who cannot approve at the gate of a deployment, whose op names no commit.
-// The gate itself never reads it. It shares a file with [WaitingPlan], whose readers skip lines without a document.
+// waitingAuthors lets `chant approve` refuse an author early at a deployment's gate, whose op names no commit to take
+// the authors from. Gate decisions never read it. It shares a file with [WaitingPlan], whose readers skip it.
 type waitingAuthors struct {
 	Op      string   `json:"op"`
 	Gate    string   `json:"gate"`
@@ -23,7 +23,10 @@ func WaitingAuthors(snap *ledger.Snapshot, prefix string, q gate.Query) (authors
 	data, _, err := snap.Read(waitingPath(prefix, q.Digest))
 	for line := range strings.Lines(string(data)) {
 		var w waitingAuthors
-		if json.Unmarshal([]byte(line), &w) == nil && w.Authors != nil && w.Op == q.Op && w.Gate == q.Gate && w.Env == q.Env {
+		if json.Unmarshal([]byte(line), &w) != nil || w.Authors == nil {
+			continue
+		}
+		if w.Op == q.Op && w.Gate == q.Gate && w.Env == q.Env {
 			authors = w.Authors
 		}
 	}

@@ -58,9 +58,17 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 		return nil, nil
 	}
 	known, err := WaitingPlans(snap, prefix, q)
-	unmet := gate.WhyMissing(v.Missing).Message
-	if n := len(known); err != nil || n == 0 && unmet == "" && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources) || n > 0 && known[n-1].Sources == plan.Hash() && known[n-1].Unmet == unmet {
+	if err != nil {
 		return nil, err
+	}
+	unmet := gate.WhyMissing(v.Missing).Message
+	if len(known) == 0 {
+		alreadyApproved := unmet == "" && v.ByDigest.Satisfied && plan.Has(v.Basis.Sources)
+		if alreadyApproved {
+			return nil, nil
+		}
+	} else if current := known[len(known)-1]; current.Sources == plan.Hash() && current.Unmet == unmet {
+		return nil, nil
 	}
 	files, hash, err := ApprovalFiles(prefix, plan.Doc, ShownOf(plan.Side))
 	if err != nil {
@@ -70,7 +78,7 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 	return slices.Concat(files, []ledger.File{{Path: waitingPath(prefix, q.Digest), Content: line, Append: true}}), err
 }
 
-// document returns nil if the ledger has no document that the gate's digest binds.
+// document returns the plan's stored document, or nil if it is missing or does not belong to the gate's digest.
 func (p WaitingPlan) document(snap *ledger.Snapshot, prefix string, bound digest.Digest) (*changeset.Document, error) {
 	side, err := ApprovedSide(snap, prefix, p.Document, "")
 	if err != nil || side.Doc == nil || !BindsDocument(side.Doc, bound) {
@@ -79,7 +87,7 @@ func (p WaitingPlan) document(snap *ledger.Snapshot, prefix string, bound digest
 	return side.Doc, nil
 }
 
-// has reports whether a hash is the plan's, in any version.
+// has reports whether hash is the plan's source hash, in any version of that hash.
 func (p WaitingPlan) has(snap *ledger.Snapshot, prefix, hash string) bool {
 	if hash == p.Sources {
 		return true
@@ -88,8 +96,8 @@ func (p WaitingPlan) has(snap *ledger.Snapshot, prefix, hash string) bool {
 	return shown.Side(nil).Has(hash)
 }
 
-// WaitingFor returns the document and sources that an approval without a report is for. It refuses a hash
-// that is not the current plan's, and the lack of one if several plans have waited.
+// WaitingFor returns the waiting plan that an approval refers to, if the approver has no report file. It refuses a
+// source hash that is not the current plan's, and a missing hash if several plans with that digest have waited.
 func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *changeset.Document, sources string, err error) {
 	plans, err := WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
 	if err != nil || len(plans) == 0 {
@@ -131,7 +139,10 @@ func WaitingGates(snap *ledger.Snapshot, prefix string, lines []gate.Record, now
 		}
 		line.Sources = plan.Sources
 		ofPlan := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool {
-			return l.Gate != r.Gate || l.Sources != "" && plan.Sources != "" && !plan.has(snap, prefix, l.Sources)
+			if l.Gate != r.Gate {
+				return true
+			}
+			return l.Sources != "" && plan.Sources != "" && !plan.has(snap, prefix, l.Sources)
 		})
 		if plan.Unmet != "" || slices.ContainsFunc(gate.Waiting(ofPlan, now), func(w gate.Record) bool { return w.Environment == r.Environment }) {
 			out = append(out, WaitingGate{Pending: r, Line: line, Unmet: plan.Unmet})
@@ -152,8 +163,8 @@ func CurrentPlan(snap *ledger.Snapshot, prefix string, pending gate.Record) (Wai
 	return plans[len(plans)-1], err
 }
 
-// CurrentLine approves the gate of an op that waited last in an environment. It is the zero
-// value if none waits.
+// CurrentLine returns the approve line for the gate of an op that waited last in an environment, or the zero value if
+// none waits.
 func CurrentLine(snap *ledger.Snapshot, prefix, op, env string) (report.Line, error) {
 	lines, err := GateLines(snap, prefix, op)
 	if err != nil {
@@ -175,5 +186,8 @@ func BindsDocument(doc *changeset.Document, d digest.Digest) bool {
 		return true
 	}
 	set, err := changeset.SetDigest(doc.Members)
-	return digest.Same(doc.Digest, d) || err == nil && digest.Same(set, d)
+	if digest.Same(doc.Digest, d) {
+		return true
+	}
+	return err == nil && digest.Same(set, d)
 }

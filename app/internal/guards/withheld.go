@@ -27,7 +27,7 @@ func Withheld(doc *changeset.Document) string {
 			}
 		}
 	}
-	// The summary counts by names such as random_password, which read as assignments.
+	// The summary has entries such as "random_password": 1, which look like assignments of secrets.
 	values := *doc
 	values.Summary = changeset.Summary{}
 	if text := withoutPlaceholders(string(values.JSON())); redact.Text(text) == text {
@@ -49,12 +49,12 @@ func Withheld(doc *changeset.Document) string {
 // placeholder matches what a driver leaves of a sensitive value that a provider has copied, or of a hidden old value.
 var placeholder = regexp.MustCompile(`\((old )?sensitive( \d+)?\)|\(hidden\)`)
 
-// withoutPlaceholders replaces those in a JSON text with what redaction leaves alone.
+// withoutPlaceholders replaces the placeholders in a JSON text, so that they are not mistaken for secrets.
 func withoutPlaceholders(text string) string {
 	return strings.ReplaceAll(placeholder.ReplaceAllString(text, redact.Mark), `"`+redact.Mark+`"`, `""`)
 }
 
-// refusable returns a file of a plan. If the forge refuses it, the ledger gets a mark instead.
+// refusable returns a file to push, with a marker to push instead if the forge refuses it, as secret scanning may.
 func refusable(prefix, file string, content []byte) ledger.File {
 	return ledger.File{Path: file, Content: content, Instead: &ledger.File{Path: refusedPath(prefix, file), Content: []byte("The forge refused " + file + ".\n")}}
 }
@@ -97,5 +97,5 @@ func isRedacted(part any) bool {
 	return redact.Text(prepared) != prepared
 }
 
-// LooksSecret reports whether redaction would hide a text under its key.
+// LooksSecret reports whether redaction would hide text as the value of key.
 func LooksSecret(key, text string) bool { return isRedacted(map[string]string{key: text}) }

@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/applygates"
 )
 
-// withAccounts returns a scope with the authors' other names, and their unknown addresses looked up again.
+// withAccounts returns the scope with its authors resolved again: former names are added, and unknown email addresses
+// are looked up.
 func withAccounts(ctx context.Context, site *repository.Site, scope applygates.Scope) (_ applygates.Scope, err error) {
 	if !scope.ReviewRules {
 		return scope, nil

@@ -20,22 +20,22 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Approvals reads the approved plans behind a commit: those of its merges, and those at the gates
-// of its earlier green commits.
+// Approvals reads the approved plans that can cover the apply of a commit: those of its pull requests, and those at the
+// gates of earlier commits.
 type Approvals struct {
 	Stage  *stage.Stage
 	Site   *repository.Site
 	Policy guards.Policy
 	Scope  applygates.Scope
-	// Release has the rules of a release's gates. It is nil for an apply.
+	// Release has the approval settings for the gates of a release. It is nil for an apply.
 	Release *guards.ManualGates
 	// Unstored returns the plan with a digest if the caller has it, because the ledger stores no plan that
 	// shows a secret. It may be nil.
 	Unstored func(digest.Digest) *gate.Plan
 
-	// newest is the scope of the commit that has overtaken Scope's, or nil.
+	// newest is set while an older commit's gate is decided. It is the scope of the commit that is being applied.
 	newest *applygates.Scope
-	// ownOnly leaves out what other gates have approved, so that reading votes does not read votes.
+	// ownOnly ignores approvals at older gates. It keeps the reading of votes from recursing.
 	ownOnly bool
 }
 
@@ -55,7 +55,7 @@ func IsKeyOf(key, op string, d digest.Digest) bool {
 	return strings.HasPrefix(key, op+" ") && strings.HasSuffix(key, " "+d.String())
 }
 
-// Plans returns the input of the coverage test for a fresh plan, newest first.
+// Plans returns the approved plans to pass to cover.Decide with fresh, newest first.
 func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover.Side) ([]cover.Merge, error) {
 	scope, err := withAccounts(ctx, a.Site, a.Scope)
 	if err != nil {
@@ -70,7 +70,8 @@ func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover
 	return plans, r.requireFileOwners(ctx, plans, gate.Plan{Side: fresh})
 }
 
-// Recheck returns the plans with some keys, without their documents, to tell whether they are still approved.
+// Recheck returns the plans whose keys pass only, to tell whether they are still approved. It does not load their
+// documents.
 func (a Approvals) Recheck(ctx context.Context, snap *ledger.Snapshot, only func(key string) bool) ([]cover.Merge, error) {
 	return planReader{Approvals: a, Records: a.records(snap), only: only}.read(ctx)
 }
@@ -85,8 +86,8 @@ func (r Records) AtGates(scope applygates.Scope, position int) ([]gate.Record, e
 	return slices.DeleteFunc(lines, func(l gate.Record) bool { return !scope.ApprovesPlan(position, l) }), err
 }
 
-// CountAtGates counts AtGates for all commits, to notice a new approval. As a whole, it adds those at the newest
-// commit's gate if they may complete a quorum with others.
+// CountAtGates counts the approvals that AtGates returns for all commits, so that a caller can notice a new one. In an
+// apply as a whole, it adds those at the newest commit's gate if they may complete a quorum with others.
 func (r Records) CountAtGates(scope applygates.Scope) (n int, _ error) {
 	for position := range scope.Merges {
 		lines, err := r.AtGates(scope, position)
@@ -110,7 +111,7 @@ type planReader struct {
 	Approvals
 	Records
 
-	// only limits the plans to some keys, and leaves out their documents. It is nil for all.
+	// only, if not nil, selects the plans by key, and leaves out their documents.
 	only func(key string) bool
 }
 
@@ -257,7 +258,8 @@ func (r planReader) checkGate(ctx context.Context, position int, approval gate.R
 	return v, err
 }
 
-// decideGate decides the gate of an approval by the rule that its commit had. sources, if not "", selects one plan of its digest.
+// decideGate decides the gate of an approval with the authors that its commit had then. sources, if not "", selects one
+// plan of its digest.
 func (r planReader) decideGate(ctx context.Context, position int, approval gate.Record, doc *changeset.Document, sources string, known ...gate.Plan) (gate.Verdict, error) {
 	then := r.Approvals
 	then.newest = &r.Scope

@@ -15,13 +15,14 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
+// dropped says how an earlier environment gave up a merge that a root here still has, as by reverting it there. The
+// root's change is then untested. It returns the zero Void if that did not happen.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
 	for _, env := range r.Planned.Earlier {
 		if m.Commit == r.Planned.Commit || len(env.Merges[m.Commit].Changed) == 0 {
 			continue
 		}
-		d := drop{pastReader: r, env: env, merge: m, root: root, finished: r.finishedAt(env.Name, m.Commit)}
+		d := dropSearch{pastReader: r, env: env, merge: m, root: root, finished: r.finishedAt(env.Name, m.Commit)}
 		if by, how := d.find(ctx); how != "" {
 			return rootstate.Void{Commit: by.Commit, Reason: fmt.Sprintf("it has the changes of %s, but %s %s", rootstate.MergeName(m), rootstate.MergeName(by), how) + rootstate.ApproveUntried}
 		}
@@ -29,8 +30,8 @@ func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) r
 	return rootstate.Void{}
 }
 
-// lostBeforeMerges returns, by commit, a root that the merge edits and that an earlier environment lost between the
-// approved plan and the merge. That environment's record of the merge does not have the root.
+// lostBeforeMerges returns, by commit, a root that the merge edits and that an earlier environment disabled or removed
+// between the approved plan and the merge. That environment's record of the merge does not list the root.
 func (r *pastReader) lostBeforeMerges(ctx context.Context, approved []cover.Merge) map[string]rootstate.LostRoot {
 	lost := map[string]rootstate.LostRoot{}
 	for _, plan := range approved {
@@ -59,16 +60,17 @@ func (r *pastReader) finishedAt(env, commit string) string {
 	return applied.Commit
 }
 
-// drop looks for what an environment did to its part of a merge afterwards.
-type drop struct {
+// dropSearch looks for a later merge that undid an earlier environment's part of a merge.
+type dropSearch struct {
 	*pastReader
 	env            rootstate.Earlier
 	merge          record.Merge
 	root, finished string
 }
 
-// find returns the merge that dropped it, and words that complete a sentence about that one.
-func (d drop) find(ctx context.Context) (by record.Merge, how string) {
+// find returns the merge that undid it, and a phrase that says how, such as "reverted them in dev". how is "" if there
+// is none.
+func (d dropSearch) find(ctx context.Context) (by record.Merge, how string) {
 	head := d.Planned.Commit
 	changed := d.env.Merges[d.merge.Commit].Changed
 	for _, member := range changed {
@@ -91,7 +93,7 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 }
 
 // inSettings is find for the settings of a member.
-func (d drop) inSettings(ctx context.Context, member string) (by record.Merge, how string) {
+func (d dropSearch) inSettings(ctx context.Context, member string) (by record.Merge, how string) {
 	since := func(env, name, commit string) rootstate.SettingsEdit {
 		return d.edits.Settings(ctx, record.Merge{Base: d.merge.Commit, Commit: commit}, env, name)
 	}
@@ -99,7 +101,7 @@ func (d drop) inSettings(ctx context.Context, member string) (by record.Merge, h
 	if len(edit.Paths()) == 0 {
 		return by, ""
 	}
-	// A value that has since been replaced in this root too is not the merge's any more.
+	// Ignore a value that has since been replaced in this root too: it no longer comes from the merge.
 	head := d.Planned.Commit
 	replaced := lists.Among(d.edits.Settings(ctx, d.merge, d.Records.env, d.root).Paths(), since(d.Records.env, d.root, head).Paths())
 	now := since(d.env.Name, member, head)
@@ -116,10 +118,11 @@ func (d drop) inSettings(ctx context.Context, member string) (by record.Merge, h
 	return by, ""
 }
 
-func (d drop) reverted() string { return "reverted them in " + d.env.Name }
+func (d dropSearch) reverted() string { return "reverted them in " + d.env.Name }
 
-// alteredBy does not count a merge that changed the root too, because its plan showed the result.
-func (d drop) alteredBy(m record.Merge) (by record.Merge, how string) {
+// alteredBy returns find's result for a merge that altered the change. One that also changed this root does not count,
+// because its plan showed the result.
+func (d dropSearch) alteredBy(m record.Merge) (by record.Merge, how string) {
 	if rootstate.Concerns(m, d.root, nil) == rootstate.Direct {
 		return by, ""
 	}
@@ -127,7 +130,7 @@ func (d drop) alteredBy(m record.Merge) (by record.Merge, how string) {
 }
 
 // inFiles is find for the input files of some members.
-func (d drop) inFiles(ctx context.Context, changed []string) (by record.Merge, how string) {
+func (d dropSearch) inFiles(ctx context.Context, changed []string) (by record.Merge, how string) {
 	head := d.Planned.Commit
 	rootAndUpstream := append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)
 	files := rootstate.TrialFiles(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, rootAndUpstream...), d.edits.Files(ctx, d.merge, d.Planned.Roots...))
@@ -144,20 +147,26 @@ func (d drop) inFiles(ctx context.Context, changed []string) (by record.Merge, h
 }
 
 // skippedCheck reports whether a command was removed before it had passed with the merge, and nobody approved that.
-func (d drop) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
+func (d dropSearch) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
 	at := cmp.Or(d.finished, d.Planned.Commit)
 	lost, _ := d.lost(ctx, d.env.Name, command, d.merge.Commit, at)
 	by = d.lastToChange(ctx, at, nil)
 	there, err := d.Records.other(d.env.Name).merge(by.Commit)
 	d.err = cmp.Or(d.err, err)
-	return by, lost && (there == nil || there.Approved == nil && len(there.Reviewed) == 0)
+	if there == nil {
+		return by, lost
+	}
+	return by, lost && there.Approved == nil && len(there.Reviewed) == 0
 }
 
 // lastToChange returns the newest merge up to a commit that changed one of some files, or a declaration if files
 // is nil. It falls back to the planned commit.
-func (d drop) lastToChange(ctx context.Context, upTo string, files []string) record.Merge {
+func (d dropSearch) lastToChange(ctx context.Context, upTo string, files []string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
-		if len(lists.Among(files, d.edits.Between(ctx, l.Base, l.Commit))) > 0 || files == nil && len(d.edits.Declarations(ctx, l)) > 0 {
+		if len(lists.Among(files, d.edits.Between(ctx, l.Base, l.Commit))) > 0 {
+			return l
+		}
+		if files == nil && len(d.edits.Declarations(ctx, l)) > 0 {
 			return l
 		}
 	}
@@ -165,7 +174,7 @@ func (d drop) lastToChange(ctx context.Context, upTo string, files []string) rec
 }
 
 // lastToLose is lastToChange for the merge that disabled or removed a member.
-func (d drop) lastToLose(ctx context.Context, upTo, member string) record.Merge {
+func (d dropSearch) lastToLose(ctx context.Context, upTo, member string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
 		if len(d.edits.Declarations(ctx, l)) == 0 {
 			continue
@@ -178,7 +187,7 @@ func (d drop) lastToLose(ctx context.Context, upTo, member string) record.Merge 
 }
 
 // lastToSet is lastToChange for some settings of a member.
-func (d drop) lastToSet(ctx context.Context, upTo, member string, paths []string) record.Merge {
+func (d dropSearch) lastToSet(ctx context.Context, upTo, member string, paths []string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
 		if len(lists.Among(paths, d.edits.Settings(ctx, l, d.env.Name, member).Paths())) > 0 {
 			return l
@@ -188,7 +197,7 @@ func (d drop) lastToSet(ctx context.Context, upTo, member string, paths []string
 }
 
 // landingsSince returns the merges after the dropped one, newest first.
-func (d drop) landingsSince(upTo string) (merges []record.Merge) {
+func (d dropSearch) landingsSince(upTo string) (merges []record.Merge) {
 	landings, err := d.Records.Landings(repository.Between(d.Line, upTo, d.merge.Commit))
 	d.err = cmp.Or(d.err, err)
 	for _, l := range landings {
@@ -200,18 +209,18 @@ func (d drop) landingsSince(upTo string) (merges []record.Merge) {
 // lost calls Project.Lost.
 func (r *pastReader) lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
 	lost, isCommand, err := r.Project.Lost(ctx, env, member, from, to)
-	r.edits.note(err)
+	r.edits.keepErr(err)
 	return lost, isCommand
 }
 
-// lostSince returns a root whose code a merge changed, and that an environment lost between an earlier commit
-// and the merge's base, or "".
+// lostSince returns a root whose code a merge changed, and that an environment disabled or removed between an earlier
+// commit and the merge's base, or "".
 func (r *pastReader) lostSince(ctx context.Context, env, commit string, m record.Merge) string {
 	if commit == m.Base || len(r.edits.Declarations(ctx, record.Merge{Base: commit, Commit: m.Base})) == 0 {
 		return ""
 	}
 	then, err := r.Project.InputsAt(ctx, env, commit)
-	r.edits.note(err)
+	r.edits.keepErr(err)
 	for _, name := range slices.Sorted(maps.Keys(then)) {
 		if len(r.edits.codeIn(ctx, m, then[name])) == 0 {
 			continue

@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Chain returns what some environments that apply first have done with some commits of a line.
+// Chain reports which of the commits each of envs has recorded and applied. envs are the environments that must apply
+// before this one.
 func (r Records) Chain(envs []string, wait time.Duration, line []git.Commit, commits []string) (chain rootstate.Chain, _ error) {
 	for _, env := range envs {
 		earlier := rootstate.Earlier{Name: env, Wait: wait, Applied: map[string]time.Time{}, Merges: map[string]record.Merge{}}
@@ -45,8 +46,8 @@ func (r Records) addEarlier(earlier rootstate.Earlier, line []git.Commit, commit
 	return err
 }
 
-// recent returns the start of a line, down to the newest commit that the environment had applied completely
-// by a time. It returns nothing if the environment has no base yet.
+// recent returns the commits of a line that are newer than what the environment had completely applied at a time. It
+// returns nothing if the environment has no deployed commit yet.
 func (r Records) recent(line []git.Commit, by time.Time) ([]git.Commit, error) {
 	env, err := r.Deployed(line)
 	commit := env.Base()

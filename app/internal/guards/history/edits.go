@@ -22,7 +22,8 @@ func LayoutEdits(ctx context.Context, clone *git.Clone, from, to string) ([]stri
 	return slices.DeleteFunc(files, func(file string) bool { return !onlyLayout(ctx, clone, file, from, to) }), err
 }
 
-// onlyLayout is false for what cannot be read, such as a link.
+// onlyLayout reports whether a file differs only in comments and spacing. It is false for what cannot be read, such as
+// a link.
 func onlyLayout(ctx context.Context, clone *git.Clone, file, from, to string) bool {
 	if !tfscan.HasLayout(file) {
 		return false
@@ -33,12 +34,13 @@ func onlyLayout(ctx context.Context, clone *git.Clone, file, from, to string) bo
 	return errors.Join(beforeErr, afterErr) == nil && !shadows && tfscan.SameCode(before, after)
 }
 
-// codeAmong returns those of some changed files that change the code in inputs.
+// codeAmong returns the changed files that are among inputs, except those with only layout edits. A file that is read
+// as data always counts.
 func codeAmong(inputs *tfscan.Inputs, changed []string, isLayout func(file string) bool) []string {
 	return slices.DeleteFunc(inputs.Among(changed), func(file string) bool { return !inputs.ReadsAsData(file) && isLayout(file) })
 }
 
-// CodeAmong returns those of the files edited between two commits that change the code in inputs.
+// CodeAmong returns the edited files that are among inputs, except those in which two commits differ only in layout.
 func CodeAmong(ctx context.Context, clone *git.Clone, inputs *tfscan.Inputs, edited []string, from, to string) []string {
 	return codeAmong(inputs, edited, func(file string) bool { return onlyLayout(ctx, clone, file, from, to) })
 }
@@ -49,22 +51,24 @@ type Code interface {
 	Inputs() map[string]*tfscan.Inputs
 	// Declares reports whether a file can change the settings of a member.
 	Declares(file string) bool
-	// Settings returns a member's at two commits, under any name. It returns none if either commit has no valid project.
+	// Settings returns a member's settings at two commits, following renames. It returns none if either commit has no valid
+	// project.
 	Settings(ctx context.Context, env, member, from, to string) (rootstate.SettingsEdit, error)
 }
 
 // Project tells what a project declares, at the commit that is planned and at earlier ones.
 type Project interface {
 	Code
-	// InputsAt returns those of each member that an environment applies at a commit. It returns none if the project is not valid there.
+	// InputsAt returns the input files of each member that an environment applies at a commit. It returns none if the
+	// project is not valid there.
 	InputsAt(ctx context.Context, env, commit string) (map[string]*tfscan.Inputs, error)
-	// Lost reports whether a member that an environment had at one commit is disabled or gone at a later one,
-	// under any name. isCommand describes the member.
+	// Lost reports whether a member that an environment had at one commit is disabled or gone at a later one, and not just
+	// renamed. isCommand reports that it is a command step and not a root.
 	Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, err error)
 }
 
-// edits tells what merges did to the present code of members. A member may be of any
-// environment. After a failure the answers are not valid, and Err is set.
+// edits reports, with a cache, how merges changed the files and settings of members in any environment. After a failure
+// its answers are not valid, and Err is set.
 type edits struct {
 	Err error
 
@@ -90,7 +94,7 @@ func newEdits(clone *git.Clone, code Code, env string) *edits {
 	}
 }
 
-func (e *edits) note(err error) { e.Err = cmp.Or(e.Err, err) }
+func (e *edits) keepErr(err error) { e.Err = cmp.Or(e.Err, err) }
 
 // Between returns the files that differ between two commits.
 func (e *edits) Between(ctx context.Context, from, to string) []string {
@@ -98,7 +102,7 @@ func (e *edits) Between(ctx context.Context, from, to string) []string {
 	if !known {
 		var err error
 		files, err = e.clone.ChangedFiles(ctx, from, to)
-		e.note(err)
+		e.keepErr(err)
 		e.changed[[2]string{from, to}] = files
 	}
 	return slices.Clone(files)
@@ -126,13 +130,13 @@ func (e *edits) codeIn(ctx context.Context, m record.Merge, inputs *tfscan.Input
 	})
 }
 
-// Declarations returns those that a merge changed.
+// Declarations returns the declaration files that a merge changed.
 func (e *edits) Declarations(ctx context.Context, m record.Merge) []string {
 	return slices.DeleteFunc(e.Between(ctx, m.Base, m.Commit), func(file string) bool { return !e.code.Declares(file) })
 }
 
-// Settings returns what a merge did to those of a member in an environment. Where they cannot be expanded,
-// the text of the changed declarations takes their place.
+// Settings returns how a merge changed a member's settings in an environment. If the settings cannot be computed, the
+// changed declaration files are compared instead.
 func (e *edits) Settings(ctx context.Context, m record.Merge, env, member string) rootstate.SettingsEdit {
 	key := editKey{from: m.Base, to: m.Commit, env: env, member: member}
 	if _, known := e.settings[key]; !known {
@@ -147,13 +151,13 @@ func (e *edits) readSettings(ctx context.Context, m record.Merge, env, member st
 		return rootstate.SettingsEdit{}
 	}
 	edit, err := e.code.Settings(ctx, env, member, m.Base, m.Commit)
-	e.note(err)
+	e.keepErr(err)
 	if edit.Before != nil || edit.After != nil {
 		return edit
 	}
 	before, beforeErr := e.clone.ObjectIDs(ctx, m.Base, files...)
 	after, afterErr := e.clone.ObjectIDs(ctx, m.Commit, files...)
-	e.note(errors.Join(beforeErr, afterErr))
+	e.keepErr(errors.Join(beforeErr, afterErr))
 	return rootstate.SettingsEdit{Before: before, After: after}
 }
 
@@ -169,7 +173,10 @@ func (e *edits) Reverts(ctx context.Context, later, earlier record.Merge, member
 	filesOf := func(m record.Merge) []string { return slices.Sorted(slices.Values(e.Files(ctx, m, members...))) }
 	files := filesOf(earlier)
 	changed := len(files) > 0
-	if !slices.Equal(files, filesOf(later)) || changed && !e.revertsFiles(ctx, later, earlier, files) {
+	if !slices.Equal(files, filesOf(later)) {
+		return false
+	}
+	if changed && !e.revertsFiles(ctx, later, earlier, files) {
 		return false
 	}
 	for _, member := range members {
@@ -214,13 +221,13 @@ func (e *edits) lineSum(ctx context.Context, m record.Merge, file string) uint64
 	return sumAt(m.Commit) - sumAt(m.Base)
 }
 
-// replay returns "" after a conflict.
+// replay applies the diff between two commits onto a third, and returns the resulting commit, or "" after a conflict.
 func (e *edits) replay(ctx context.Context, from, to, onto string) string {
 	commit, known := e.replays[[3]string{from, to, onto}]
 	if !known {
 		var err error
 		commit, err = e.clone.Replay(ctx, from, to, onto)
-		e.note(err)
+		e.keepErr(err)
 		e.replays[[3]string{from, to, onto}] = commit
 	}
 	return commit

@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// requireFileOwners keeps the approvals of other merges from standing in for an owner's.
+// requireFileOwners marks the plans that must not cover a root because the code owners of its changed files have not
+// approved. Otherwise the approval of another merge could replace theirs.
 func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, fresh gate.Plan) error {
 	if fresh.Doc == nil || len(plans) == 0 {
 		return nil

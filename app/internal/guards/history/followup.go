@@ -17,26 +17,29 @@ import (
 // followUpDepth bounds the merges that AppliedUnder reads.
 const followUpDepth = 50
 
-// AppliedUnder returns cover.Merge.Applied for a plan that was made on base, and merged into onto. What
-// cannot be read is left out, which covers less. So is everything under signatures, which these records lack.
+// AppliedUnder returns cover.Merge.Applied for a plan that was made on base, and merged into onto. Records that cannot
+// be read are left out, which can only cover less. It returns nil if signatures are required, because these records are
+// not signed.
 func AppliedUnder(snap *ledger.Snapshot, prefix string, p guards.Policy, approval gate.Record, base, onto string) func(string) []cover.Applied {
 	if p.Rule(approval.Op, approval.Gate).Signed() {
 		return nil
 	}
 	return func(member string) []cover.Applied {
 		w := &appliedWalk{snap: snap, prefix: prefix, env: p.Env.Name, member: member, base: base, created: map[string]string{}}
-		for i, commit := 0, onto; i < followUpDepth && commit != ""; i++ {
+		commit := onto
+		for i := 0; i < followUpDepth && commit != ""; i++ {
 			commit = w.visit(commit)
 		}
 		return w.plans
 	}
 }
 
-// appliedWalk goes back to the commit that a member had applied when a plan's base was merged.
+// appliedWalk collects the plans of the merges that a member had not yet applied when a plan's base was merged. It
+// walks from newer commits to older ones.
 type appliedWalk struct {
 	snap                      *ledger.Snapshot
 	prefix, env, member, base string
-	merged                    string // when base was; "" above it
+	merged                    string // when base was merged; "" until the walk reaches it
 	created                   map[string]string
 	plans                     []cover.Applied
 }

@@ -1,5 +1,16 @@
-// Package history reads the history of roots from git and the ledger: the merges that each carries, with
-// their inputs, authors and approvals. It writes no record, and knows no stage.
+// Package history reads the history of roots from git and the ledger: the merges that each root has yet to apply,
+// with their inputs, authors and approvals. It writes nothing. Packages cover and rootstate decide from what it reads.
+//
+// It uses these terms:
+//
+//   - The ledger is the git branch where chant keeps its records of approvals, merges and applies.
+//   - A line is a branch's commits, newest first, or else one record of a gate file.
+//   - A gate is a point where a run waits for an approval. Its op names the pull request or commit.
+//   - A member is one root or step in a plan.
+//   - A position is an index into the unapplied merges, newest first.
+//   - An idle merge left a root's plan empty, so the root moved past it without running its code.
+//   - A ballot is an approval that may count towards a quorum. Once it is found valid, it is a vote.
+//   - An earlier environment must apply a merge before this one does.
 package history
 
 import (
@@ -22,7 +33,7 @@ type Records struct {
 	prefix, env string
 }
 
-// In returns the records of an environment. prefix is its project's on the ledger.
+// In returns the records of an environment. prefix is the workspace project's directory on the ledger.
 func In(snap *ledger.Snapshot, prefix, env string) Records {
 	return Records{snap: snap, prefix: prefix, env: env}
 }
@@ -30,7 +41,7 @@ func In(snap *ledger.Snapshot, prefix, env string) Records {
 // other returns the records of another environment of the project.
 func (r Records) other(env string) Records { return In(r.snap, r.prefix, env) }
 
-func (r Records) member() string { return project.MemberOfPrefix(r.prefix) }
+func (r Records) projectName() string { return project.MemberOfPrefix(r.prefix) }
 
 func (r Records) merge(commit string) (*record.Merge, error) {
 	return repository.ReadMerge(r.snap, r.prefix, r.env, commit)
@@ -95,7 +106,8 @@ func (r Records) RecordedFrom(line []git.Commit) (*record.FirstRoots, error) {
 	return first, nil
 }
 
-// Deployed returns the commits that the roots have applied. Before the first apply, they are where the records start.
+// Deployed returns the commits that the roots have applied. Before the first apply, it uses the commit where the merge
+// records start.
 func (r Records) Deployed(line []git.Commit) (rootstate.Env, error) {
 	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
 	if err == nil && env.Base() == "" {

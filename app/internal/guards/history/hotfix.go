@@ -12,15 +12,18 @@ import (
 func (r planReader) sideOf(approval gate.Record) (cover.Side, error) {
 	stored, err := guards.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
 	complete := stored.Doc != nil && stored.Sources != nil
-	if err != nil || complete || r.Unstored == nil || !project.IsHotfixGate(approval.Gate) {
+	if err != nil || complete {
 		return stored, err
+	}
+	if r.Unstored == nil || !project.IsHotfixGate(approval.Gate) {
+		return stored, nil
 	}
 	fresh := r.Unstored(approval.PlanDigest)
 	if fresh == nil || fresh.Hash() != approval.Sources {
 		return stored, nil
 	}
 	side := fresh.Side
-	if !r.Scope.ByRoot() { // the audit can trace an unstored plan of the whole only to the main gate
+	if !r.Scope.ByRoot() { // in an apply as a whole, the audit accepts an unstored plan only at the main gate
 		side.Doc = nil
 	}
 	return side, nil

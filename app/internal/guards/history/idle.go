@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Idle returns, by root, the merges that it has passed with an empty plan. former are the environments whose
-// states this one has got. roots, if not nil, lists the present roots. It is called only if there is a record to follow.
+// Idle returns, by root, the merges that it has moved past with an empty plan. former are the environments whose states
+// this one took over. roots, if not nil, lists the current roots, so that renames are followed.
 func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[string]record.Idle, error) {
 	var env rootstate.Env
 	for _, name := range append([]string{r.env}, former...) {
@@ -31,8 +31,8 @@ func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[s
 	return env.States.Idle, nil
 }
 
-// NotRun completes the idle merges of a span with those that its roots adopt. One whose approval has been
-// revoked is unreviewed.
+// NotRun returns, by root, the merges whose code it has but has not run: the span's idle merges, and those whose code
+// the root began to use later. One whose approval has been revoked is marked unreviewed.
 func (r Records) NotRun(span rootstate.Span) (map[string]record.Idle, error) {
 	idle := maps.Clone(span.IdleAndAdopted())
 	merges, err := r.everRevoked(idle)
@@ -59,7 +59,7 @@ func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error
 	}
 	var commits []string
 	for commit, number := range pulls {
-		lines, err := r.lines(project.OpPull(number, r.member()))
+		lines, err := r.lines(project.OpPull(number, r.projectName()))
 		if err != nil {
 			return nil, err
 		}

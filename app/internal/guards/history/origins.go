@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Origins reads the plans of the merges, if there are several to tell apart.
+// Origins returns the merges with their approved plans. It reads the plans only if there are several merges to tell
+// apart.
 func (r Records) Origins(merges []record.Merge) (all lineage.Origins, _ error) {
 	for _, m := range merges {
 		var plan cover.Side
@@ -28,13 +29,13 @@ func (r Records) Origins(merges []record.Merge) (all lineage.Origins, _ error) {
 	return all, nil
 }
 
-// Waiting returns the changes in the plans that have waited at the gates of some commits, by the first of
-// those that had each plan.
+// Waiting returns, by commit, the changes in the plans that have waited at its gates. A plan that waited at several
+// commits is listed under the first.
 func (r Records) Waiting(commits []string) (map[string][]changeset.Entry, error) {
 	entries := map[string][]changeset.Entry{}
 	seen := map[digest.Digest]bool{}
 	for _, commit := range commits {
-		lines, err := r.lines(project.OpGreen(commit, r.member()))
+		lines, err := r.lines(project.OpGreen(commit, r.projectName()))
 		if err != nil {
 			return nil, err
 		}

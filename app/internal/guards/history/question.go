@@ -49,7 +49,8 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 	return guards.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
 }
 
-// reviewRule is ReviewRule, where a merge keeps its valid approval: its own, or one at an older gate.
+// reviewRule is ReviewRule, but lets the authors of a merge count if that merge has a valid approval: its own, or one
+// at an older gate.
 func (a Approvals) reviewRule(ctx context.Context, g applygates.Gate, doc *changeset.Document) (_ *gate.ReviewRule, failed error) {
 	a.Scope.AtGates, failed = a.atOlderGates(ctx, g)
 	a.Scope.Approved = func(m record.Merge) bool {
@@ -88,7 +89,8 @@ func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none ro
 	return olderThan(q, scope), err
 }
 
-// keepsApproval asks the forge only if the answer matters: when an author of the merge has acted at the gate's op.
+// keepsApproval reports whether a merge's own approval is still valid. To save requests to the forge, it returns false
+// unless one of the merge's authors has approved at the gate's op, because only then does the answer matter.
 func (a Approvals) keepsApproval(ctx context.Context, g applygates.Gate, m record.Merge) (bool, error) {
 	snap, err := a.Site.Ledger.Offline(ctx)
 	if err != nil {

@@ -20,12 +20,12 @@ type Later struct {
 	Project Project
 	Env     string
 	Range   rootstate.Range
-	// Line is the branch's mainline, newest first. What is undone at Since already does not count.
+	// Line is the branch's mainline, newest first. Changes that were already undone at the commit Since do not count.
 	Line  []git.Commit
 	Since string
 }
 
-// Reverted returns the stops of those roots that carry a change which the branch's tip no longer has.
+// Reverted returns a stop for each root that is about to apply a change which the branch's tip has reverted.
 func (l Later) Reverted(ctx context.Context, roots []string) (rootstate.Stops, error) {
 	stops := rootstate.Stops{}
 	newer := repository.IndexOf(l.Line, l.Since)
@@ -48,7 +48,10 @@ func (l Later) Reverted(ctx context.Context, roots []string) (rootstate.Stops, e
 			}
 			isIntact := func(i int) bool {
 				at := l.Line[i].SHA
-				return (len(files) == 0 || len(e.Restored(ctx, m, at, files)) == 0) && !l.undoesSettings(ctx, e, m, root, at)
+				if len(files) > 0 && len(e.Restored(ctx, m, at, files)) > 0 {
+					return false
+				}
+				return !l.undoesSettings(ctx, e, m, root, at)
 			}
 			if isIntact(0) {
 				continue
@@ -73,9 +76,9 @@ func (l Later) undoneFiles(ctx context.Context, e *edits, m record.Merge) []stri
 	}
 	files = lists.Without(files, e.Restored(ctx, m, l.Since, files))
 	before, err := l.Clone.ObjectIDs(ctx, l.Since, edited...)
-	e.note(err)
+	e.keepErr(err)
 	after, err := l.Clone.ObjectIDs(ctx, tip, edited...)
-	e.note(err)
+	e.keepErr(err)
 	contents := slices.Collect(maps.Values(after))
 	moved := func(file string) bool { return after[file] == "" && slices.Contains(contents, before[file]) }
 	return slices.DeleteFunc(files, moved)

@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Revocations returns, by commit, those of some merges and idle merges whose pull request was last revoked, not approved.
+// Revocations returns, by commit, the revocations that still stand against the pull requests of the merges and the idle
+// merges.
 func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle) (map[string]rootstate.Revocation, error) {
 	passed, err := r.everRevoked(idle)
 	if err != nil {
@@ -36,7 +37,8 @@ func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle)
 	return revoked, nil
 }
 
-// revokedAfter says who has since ended an approval of doc at the commit at a position, or returns "".
+// revokedAfter returns a message if an approval at the commit at a position has since been revoked at a related op, and
+// otherwise "". doc is the approved plan.
 func (r Records) revokedAfter(scope applygates.Scope, position int, approval gate.Record, doc *changeset.Document) (reason string, _ error) {
 	for _, op := range scope.RevokingOps(position, approval, doc) {
 		lines, err := r.lines(op)
@@ -52,8 +54,8 @@ func (r Records) revokedAfter(scope applygates.Scope, position int, approval gat
 	return "", nil
 }
 
-// AfterRevocations returns the gates of a deployment without the approvals of merges that have since been revoked,
-// as far as the last fetch of the ledger shows, or dismissed. Their authors then no longer count.
+// AfterRevocations removes from g.Authors.Approved the merges whose approval has since been revoked or dismissed, so
+// that their authors no longer count as approvers. It does not fetch the ledger again.
 func AfterRevocations(ctx context.Context, g guards.ManualGates) (guards.ManualGates, error) {
 	if len(g.Authors.Approved) == 0 {
 		return g, nil

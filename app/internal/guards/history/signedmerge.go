@@ -21,9 +21,10 @@ func confirmMerge(ctx context.Context, site *repository.Site, m record.Merge) (b
 		return false, ErrNoForge
 	}
 	change, err := site.Forge.Change(ctx, site.Repo, *m.PR)
-	if errors.Is(err, forges.ErrNotFound) || err == nil && change.State != engine.Merged {
+	if errors.Is(err, forges.ErrNotFound) {
 		return false, nil
-	} else if err != nil {
+	}
+	if err != nil || change.State != engine.Merged {
 		return false, err
 	}
 	commit, err := repository.MergeCommit(ctx, site, change)

@@ -18,7 +18,7 @@ import (
 
 // Trace is the input for finding out what the merges behind a commit mean for each of its planned roots.
 type Trace struct {
-	// Records are from before the plan, which cannot have seen what an environment applied later.
+	// Records must be read before planning starts, because the plan does not reflect later applies.
 	Records Records
 	Site    *repository.Site
 	Project Project
@@ -74,7 +74,7 @@ func (t Trace) Read(ctx context.Context) (Roots, error) {
 	return Roots{Earlier: r.Planned.Earlier, Histories: histories}, errors.Join(r.err, r.edits.Err)
 }
 
-// readRecent returns the commits up to the planned one that an earlier environment may hold up.
+// readRecent returns the commits, up to the planned one, that an earlier environment has not applied for long enough.
 func (r *pastReader) readRecent() (recent []string, _ error) {
 	for _, name := range r.Earlier {
 		commits, err := r.Records.other(name).recent(r.Line, r.Now.Add(-r.Wait))
@@ -136,6 +136,6 @@ func (r *pastReader) changes(ctx context.Context, m record.Merge, root string) b
 		return false
 	}
 	deployed, err := r.Project.InputsAt(ctx, r.Records.env, deployedAt)
-	r.edits.note(err)
+	r.edits.keepErr(err)
 	return deployed[root] != nil && len(r.edits.codeIn(ctx, m, deployed[root])) > 0
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Unapplied returns the merges among the commits since an environment's base, which are newest first.
-// It leaves out those that an apply by root has finished with, so that the approvals to check do not
-// grow in number while one root is stopped. A merge may lack a record.
+// Unapplied returns the merges in line, which has the commits since the environment's last complete apply, newest
+// first. It leaves out those that an apply by root has finished with, so that the approvals to check do not pile up
+// while one root is stopped. A merge may lack a record.
 func (r Records) Unapplied(line []git.Commit) (merges []string, records []record.Merge, _ error) {
-	commits, err := r.unspent(line)
+	commits, err := r.stillNeeded(line)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -39,7 +39,8 @@ func (r Records) Unapplied(line []git.Commit) (merges []string, records []record
 	return merges, records, nil
 }
 
-func (r Records) unspent(line []git.Commit) (commits []string, _ error) {
+// stillNeeded returns the commits of a line that a root has yet to apply, or whose gates matter to a root that is behind.
+func (r Records) stillNeeded(line []git.Commit) (commits []string, _ error) {
 	var last *record.Apply
 	for i, c := range line {
 		if last == nil {
@@ -52,7 +53,7 @@ func (r Records) unspent(line []git.Commit) (commits []string, _ error) {
 		}
 		needed := last == nil || i == 0 || slices.Contains(last.Pending, c.SHA)
 		if !needed {
-			lines, err := r.lines(project.OpGreen(c.SHA, r.member()))
+			lines, err := r.lines(project.OpGreen(c.SHA, r.projectName()))
 			if err != nil {
 				return nil, err
 			}
@@ -74,19 +75,23 @@ func (r Records) decidesFor(l gate.Record, members []string) bool {
 	return doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool { return slices.Contains(members, m.Member) })
 }
 
-// Below returns the recorded merges between the environment's base and the base of a pull request's plan of some
-// roots. It returns none where only releases deploy.
+// Below returns the recorded merges that a pull request's plan of the roots was made on top of, and that the
+// environment has not completely applied. It returns none if the environment deploys only by releases.
 func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
 	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
-	byMerges := applyOnMerge || env.Applied != nil && env.Applied.Via != record.ViaRelease
-	if err != nil || !byMerges || plan.Base == "" || env.Base() == plan.Base {
+	if err != nil {
 		return span, err
+	}
+	lastByMerge := env.Applied != nil && env.Applied.Via != record.ViaRelease
+	byMerges := applyOnMerge || lastByMerge
+	if !byMerges || plan.Base == "" || env.Base() == plan.Base {
+		return span, nil
 	}
 	walk := git.Walk{Max: repository.FirstContact}
 	if env.Base() != "" {
 		walk = git.Walk{Max: repository.SearchDepth, Stop: env.Base()}
 	}
-	line, err := repository.MainlineOf(site, r.snap, r.env, r.member()).Walk(ctx, plan.Base, walk)
+	line, err := repository.MainlineOf(site, r.snap, r.env, r.projectName()).Walk(ctx, plan.Base, walk)
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
 		return span, nil
 	} else if err != nil {
@@ -113,8 +118,8 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.O
 	return span, err
 }
 
-// awaitingFirstRecord returns the commits of a line that are newer than the environment and than the last green commit.
-// Older code counts as reviewed.
+// awaitingFirstRecord returns the commits of a line that still need a merge record: those after the environment was
+// declared and after the last green commit. Older code counts as reviewed.
 func (r Records) awaitingFirstRecord(ctx context.Context, site *repository.Site, line []git.Commit) ([]git.Commit, error) {
 	if len(line) < 2 {
 		return nil, nil

@@ -14,11 +14,11 @@ import (
 
 // Pull is a pull request that is being planned.
 type Pull struct {
-	// Below has the unapplied and the idle merges.
+	// Below has the unapplied and the idle merges that the pull request is planned on top of.
 	Below rootstate.Span
-	// Merged is the result of merging it into Base.
+	// Merged is the commit that results from merging the pull request into Base.
 	Base, Merged string
-	// Roots are the planned members. The value reports an empty state.
+	// Roots has the planned members, with true for one whose state is empty.
 	Roots map[string]bool
 	// Renamed has the new names of roots.
 	Renamed map[string]string
@@ -42,7 +42,7 @@ func (r Records) Uses(ctx context.Context, clone *git.Clone, p Project, pull Pul
 	u := usesReader{Pull: pull, edits: newEdits(clone, p, r.env)}
 	u.atBase = sync.OnceValue(func() map[string]*tfscan.Inputs {
 		inputs, err := p.InputsAt(ctx, r.env, pull.Base)
-		u.edits.note(err)
+		u.edits.keepErr(err)
 		renamed := maps.Clone(inputs)
 		for old, name := range pull.Renamed {
 			renamed[name] = inputs[old]
@@ -91,11 +91,11 @@ func (u usesReader) sharesSettings(ctx context.Context, m record.Merge, root str
 		return false
 	}
 	own, err := e.code.Settings(ctx, e.env, root, u.Merged, u.Merged)
-	e.note(err)
+	e.keepErr(err)
 	return m.Status == "" || slices.ContainsFunc(m.Changed, func(other string) bool { return e.Settings(ctx, m, e.env, other).Reaches(own.After) })
 }
 
-// canRead is false for a merge that a shallow or older clone lacks.
+// canRead reports whether the clone has a merge's commits. A shallow or stale clone may not.
 func (e *edits) canRead(ctx context.Context, m record.Merge) bool {
 	if _, known := e.changed[[2]string{m.Base, m.Commit}]; known {
 		return true

@@ -37,7 +37,8 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		rule = applygates.AuthorsRule(authors)
 	}
 	q := guards.GateQuery(st, p, r.Op, r.Digest)
-	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
+	q.Gate = r.Gate
+	q.Rule = p.Rule(r.Op, r.Gate)
 	v, err := guards.DecideGate(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
 	if r.Approver != "" {
 		return len(v.ByDigest.Unenforced) == 0 && slices.Contains(gate.Names(slices.Concat(v.Counted, v.Partial)), r.Approver), err
@@ -66,22 +67,24 @@ func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapsho
 	return v, err
 }
 
-// MergeQuery returns what to ask the gate of an approved merge.
+// MergeQuery returns the query and the facts with which to check a merge's approval again.
 func MergeQuery(p guards.Policy, m record.Merge) (gate.Query, gate.Facts) {
 	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
 	return q, gate.Facts{Owners: gate.Owners{ByMember: true}, MergedAt: m.Timestamp, Sources: cmp.Or(m.Evidence, cover.SourcesHash(m.Sources))}
 }
 
-// mergeRule does not use the record's op, which could name a gate without a rule.
+// mergeRule returns the quorum and signature requirements for a merge. It ignores the record's op, because a forged one
+// could name a gate without any.
 func mergeRule(p guards.Policy, m record.Merge) project.ApprovalRule {
 	return p.Rule(project.OpPull(*m.PR, ""), m.Gate)
 }
 
-// MergeSide loads the plan that an approved merge covers. Of the record, a signature vouches only
-// for the hash.
+// MergeSide loads the approved plan of a merge. If signatures are required, it uses nothing from the unsigned merge
+// record that could widen the approval.
 func MergeSide(snap *ledger.Snapshot, prefix string, p guards.Policy, m record.Merge) (cover.Side, error) {
 	side, err := guards.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
-	if err != nil || side.Doc == nil || m.Evidence != "" && side.Evidence == nil {
+	evidenceLost := m.Evidence != "" && side.Evidence == nil
+	if err != nil || side.Doc == nil || evidenceLost {
 		return cover.Side{}, err
 	}
 	covered := *side.Doc

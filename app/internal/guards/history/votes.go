@@ -55,7 +55,12 @@ func (r Records) ballots(scope applygates.Scope) (all []ballot, _ error) {
 		lines, err := r.lines(op)
 		for _, line := range slices.Backward(lines) {
 			b.Record = line
-			ofPlan := b.merge == nil && scope.KindOf(b.Gate).OutlivesCommit() || b.merge != nil && b.Gate == b.merge.Gate
+			var ofPlan bool
+			if b.merge == nil {
+				ofPlan = scope.KindOf(b.Gate).OutlivesCommit()
+			} else {
+				ofPlan = b.Gate == b.merge.Gate
+			}
 			if ofPlan && applygates.MayVote(b.Record, r.env) {
 				all = append(all, b)
 			}
@@ -74,18 +79,24 @@ func (r Records) ballots(scope applygates.Scope) (all []ballot, _ error) {
 	return all, nil
 }
 
-// Quorum returns the votes behind the commit that may add to some approved plans, with the rules for a fresh plan.
-// fresh has no document if the votes are only to approve merges.
+// Quorum returns the single approvals that may add up to a quorum besides the approved plans, with the review rule for
+// each member of fresh. fresh has no document if the caller only asks which merges are approved.
 func (a Approvals) Quorum(ctx context.Context, snap *ledger.Snapshot, approved []cover.Merge, fresh cover.Side) (rootstate.Quorum, error) {
 	q := rootstate.Quorum{Needed: a.Needed(), ReviewRules: a.Policy.ReviewRules}
 	all, err := a.records(snap).ballots(a.Scope)
 	atGate := slices.ContainsFunc(all, func(b ballot) bool { return b.merge == nil })
-	if err != nil || !atGate && (q.Needed == 1 || fresh.Doc == nil) {
+	pullsCanAddUp := q.Needed != 1 && fresh.Doc != nil
+	worthCounting := atGate || pullsCanAddUp
+	if err != nil || !worthCounting {
 		return q, err
 	}
-	all = slices.DeleteFunc(all, func(b ballot) bool { // its plan counts whole
-		return b.merge != nil && applygates.WhollyApproved(*b.merge) && (q.Needed == 1 ||
-			slices.ContainsFunc(approved, func(p cover.Merge) bool { return !p.AtGate && p.Commit == b.merge.Commit && !p.Revoked }))
+	// A pull request that has its whole quorum is among the approved plans, and needs no votes.
+	all = slices.DeleteFunc(all, func(b ballot) bool {
+		if b.merge == nil || !applygates.WhollyApproved(*b.merge) {
+			return false
+		}
+		isItsPlan := func(p cover.Merge) bool { return !p.AtGate && p.Commit == b.merge.Commit && !p.Revoked }
+		return q.Needed == 1 || slices.ContainsFunc(approved, isItsPlan)
 	})
 	if len(all) == 0 {
 		return q, nil
@@ -110,7 +121,7 @@ func (a Approvals) Needed() int {
 	return max(1, a.Policy.Rule(a.Scope.OpAt(0), a.Policy.Env.Gate).MinApprovals)
 }
 
-// Votes returns those with some keys that are still valid.
+// Votes returns the votes with the given keys that are still valid.
 func (a Approvals) Votes(ctx context.Context, snap *ledger.Snapshot, keys []string, fresh cover.Side) (rootstate.Votes, error) {
 	if len(keys) == 0 {
 		return nil, nil
@@ -143,20 +154,21 @@ func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q roo
 	return rules, failed
 }
 
-// olderThan keeps the votes from before the gates of a scope's commit.
+// olderThan keeps the votes that were given at commits older than the scope's newest.
 func olderThan(q rootstate.Quorum, scope applygates.Scope) rootstate.Quorum {
 	q.Votes = q.Votes.Where(func(v rootstate.Vote) bool { return scope.Position(v.Commit) > 0 })
 	return q
 }
 
-// votes decides each plan that some ballots approve once, and returns the ballots that count there.
+// votes returns the ballots that are valid. It decides each approved plan's gate only once.
 func (a Approvals) votes(ctx context.Context, snap *ledger.Snapshot, ballots []ballot, fresh cover.Side) (votes rootstate.Votes, _ error) {
 	r := planReader{Approvals: a, Records: a.records(snap)}
 	r.ownOnly = true
 	var decided []ballot
 	for _, b := range ballots {
 		samePlan := func(other ballot) bool {
-			return other.Op == b.Op && other.Gate == b.Gate && other.PlanDigest == b.PlanDigest && other.Sources == b.Sources
+			sameGate := other.Op == b.Op && other.Gate == b.Gate
+			return sameGate && other.PlanDigest == b.PlanDigest && other.Sources == b.Sources
 		}
 		if slices.ContainsFunc(decided, samePlan) {
 			continue
@@ -226,8 +238,8 @@ func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merg
 	return v, err
 }
 
-// decideOnPull decides a ballot's pull request. That did not ask the owners of other merges, so the plan lacks
-// every owner and waiver that the fresh one needs.
+// decideOnPull decides the gate of a ballot's pull request. That gate did not ask the owners of other merges, so the
+// plan is marked as lacking every owner and waiver that the fresh one needs.
 func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (none gate.Verdict, _ error) {
 	m := *b.merge
 	m.Approved = &b.PlanDigest
