@@ -1,8 +1,8 @@
 package mergestatus
 
-// Facts is what is known of a branch. A caller gives the merges and the roots that it needs.
+// Facts is the input of Derive. A caller includes only the merges and roots that it needs.
 type Facts struct {
-	// Merges must include those that they wait for in earlier environments; see [Merge.Awaited].
+	// Merges must also include the merges that these wait for in earlier environments; see [Merge.Awaited].
 	Merges []Merge
 	// Stored has the entries of earlier boards, for the merges that are not in Merges.
 	Stored []Entry
@@ -18,7 +18,7 @@ type Entry struct {
 	Pull  int    `json:"pull,omitempty"`
 }
 
-// Board is what is true of a branch. Both lists are in the order of their facts.
+// Board has the standing of a branch's merges and roots, in the order of [Facts].
 type Board struct {
 	Merges []Entry
 	Roots  []RootStanding

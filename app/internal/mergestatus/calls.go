@@ -11,17 +11,17 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Calls says by root why an apply needs a person, for mentions and notifications. The key "" is the apply as a
-// whole. A call names no commit or digest, so it stays the same while a root is stuck.
+// Calls says, by root, why an apply needs a person's attention. Mentions and notifications use it. The key "" is the
+// apply as a whole. A call names no commit or digest, so a root that stays stuck notifies only once.
 type Calls map[string]Call
 
-// Call is a failure, or the gate at which a root is not approved.
+// Call is one reason why a root needs attention: a failure, or a gate at which it waits for an approval.
 type Call struct {
 	Cause record.Cause
 	Gate  string
 }
 
-// storedFailures are the stored forms of the failures. That of any other call is its gate.
+// storedFailures are the texts under which failures are stored. A wait for an approval is stored as its gate's name.
 var storedFailures = map[record.Cause]string{record.Failed: "(failed)", record.PlanFailed: "(plan failed)", record.Unreachable: "(unreachable)", record.Interrupted: "(interrupted)"}
 
 // String returns the stored form.
@@ -41,15 +41,17 @@ func (c *Call) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Calls returns those of a run that has ended. One that was cancelled or starts again has none.
+// Calls returns the calls of a run that has ended. A run that was cancelled, or that restarts by itself, has none.
 func (r Run) Calls() Calls {
 	if r.Restarts || r.Cancelled != "" {
 		return Calls{}
 	}
 	calls := r.atGates()
-	whole := true
+	noRootFailed := true
 	for _, m := range r.Report.Members {
-		whole = whole && m.Status != report.MemberFailed && m.Status != report.MemberPlanFailed
+		if m.Status == report.MemberFailed || m.Status == report.MemberPlanFailed {
+			noRootFailed = false
+		}
 		switch {
 		case m.Cause.Lost():
 			calls[m.Member] = Call{Cause: m.Cause}
@@ -60,9 +62,9 @@ func (r Run) Calls() Calls {
 		}
 	}
 	switch {
-	case whole && r.Report.Status == report.Failed:
+	case noRootFailed && r.Report.Status == report.Failed:
 		calls[""] = Call{Cause: record.Failed}
-	case whole && r.Report.Status == report.PlanFailed:
+	case noRootFailed && r.Report.Status == report.PlanFailed:
 		calls[""] = Call{Cause: record.PlanFailed}
 	}
 	return calls
@@ -76,7 +78,7 @@ func (r Run) atGates() Calls {
 		if uncovered := r.uncovered(); g.Main && len(uncovered) > 0 {
 			roots = lists.Among(roots, uncovered)
 		}
-		if r.Report.Refusal == report.PlanChanged { // its approver may think that the job is done
+		if r.Report.Refusal == report.PlanChanged { // notify again, because the approver may think that nothing is left to do
 			g.Name += " again"
 		}
 		for _, root := range roots {
@@ -86,12 +88,14 @@ func (r Run) atGates() Calls {
 	return calls
 }
 
-// RetriesByApproval reports that each failed root has a new plan at a gate. Asking for an apply would start none of them.
+// RetriesByApproval reports whether every failed root has a new plan that waits at a gate. Then an approval retries
+// them, and `chant apply` would not.
 func (r Run) RetriesByApproval() bool {
 	calls := r.Calls()
 	asked := r.atGates()
 	failed, _ := calls.Split()
-	return len(failed) > 0 && !slices.ContainsFunc(failed, func(root string) bool { return calls[root].Cause != record.Failed || asked[root] == Call{} })
+	retriesOtherwise := func(root string) bool { return calls[root].Cause != record.Failed || asked[root] == Call{} }
+	return len(failed) > 0 && !slices.ContainsFunc(failed, retriesOtherwise)
 }
 
 // Split returns the roots that failed and those that wait for an approval, sorted.

@@ -6,14 +6,14 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WaitForCI describes an environment that runs in CI under a rule of the server.
+// WaitForCI describes an environment that cannot apply because it runs in CI, where a central rule cannot be enforced.
 func WaitForCI(env string, rule project.CentralRule) Wait {
 	return Wait{ReasonDeclaration, true, "the server's rule " + rule.Name + " cannot be enforced in CI; remove \"execution\": \"ci\" from " + env + ", or ask " + rule.Contact,
 		"The server's rule " + note.Inline(rule.Name) + " holds in " + note.Inline(env) + ", and the server cannot enforce it on CI jobs, so it starts none. " +
 			"Remove `\"execution\": \"ci\"` from that environment, or ask " + note.Text(rule.Contact) + ".\n"}
 }
 
-// WaitForEdit describes a ledger whose records someone else has changed under a rule of the server.
+// WaitForEdit describes a ledger that someone other than the server has changed, which a central rule forbids.
 func WaitForEdit(edit central.Edit, rule project.CentralRule) Wait {
 	if edit.HasSeal {
 		return forUnknownSeal(edit, rule.Contact)
@@ -25,7 +25,8 @@ func WaitForEdit(edit central.Edit, rule project.CentralRule) Wait {
 			"Ask " + note.Text(rule.Contact) + ". See docs/guides/central-rules.md.\n"}
 }
 
-// forUnknownSeal blames nobody, because the server may have made the commit itself.
+// forUnknownSeal describes a ledger commit whose seal the server cannot verify. It blames nobody, because the server
+// may have made the commit under a key that it has lost.
 func forUnknownSeal(edit central.Edit, contact string) Wait {
 	commit := project.Short(edit.Commit)
 	return Wait{ReasonLedger, true, "the server cannot verify the seal of ledger commit " + commit + "; ask " + contact,
@@ -34,7 +35,8 @@ func forUnknownSeal(edit central.Edit, contact string) Wait {
 			"Nothing applies here until the operator has checked that commit and the later ones, and has run `chant ledger accept`. Ask " + note.Text(contact) + ".\n"}
 }
 
-// WaitForOthersRecords describes an environment that comes to the server with records which another host wrote.
+// WaitForOthersRecords describes an environment that the server takes over, and that has records which another host
+// wrote.
 func WaitForOthersRecords(env string, edit central.Edit) Wait {
 	if edit.HasSeal {
 		return forUnknownSeal(edit, "the server's operator")

@@ -12,11 +12,12 @@ import (
 // ChecksPatience is how long required checks may take to start.
 const ChecksPatience = 15 * time.Minute
 
-// NotGreen is the facts about a merge that no green commit includes.
+// NotGreen has the facts about a merge that is not part of any green commit yet.
 type NotGreen struct {
 	Green  project.Green
 	Commit string
-	// Revoked reports that the commit had a green tag. Failed are the checks that the last tick found failed.
+	// Revoked reports that the commit's green tag was revoked. Failed names the checks that had failed when the tags were
+	// last updated.
 	Revoked bool
 	Failed  []string
 	// Late has the checks of the branch's tip, once that is older than ChecksPatience.
@@ -37,7 +38,7 @@ func (n NotGreen) Wait() Wait {
 			merge + "was revoked: it is not green, and re-running its checks does not change that. The next green commit includes this change.\n"}
 	case len(n.Failed) > 0:
 		return failedChecks(n.Commit, n.Failed, merge)
-	case n.Late != nil && len(n.Late.Running) == 0 && (!n.Tagged || len(n.Late.Failed)+len(n.Late.Missing) > 0):
+	case n.tipIsStuck():
 		return n.late()
 	case n.Green.OnMerge:
 		pending.Description = "merged as " + short + "; its apply has not started"
@@ -49,6 +50,14 @@ func (n NotGreen) Wait() Wait {
 	}
 	pending.Details = merge + "waits for its required checks: " + note.Inline(strings.Join(required, ", ")) + ".\n"
 	return pending
+}
+
+// tipIsStuck reports whether the branch's tip is overdue and will not become green by itself.
+func (n NotGreen) tipIsStuck() bool {
+	if n.Late == nil || len(n.Late.Running) > 0 {
+		return false
+	}
+	return !n.Tagged || len(n.Late.Failed)+len(n.Late.Missing) > 0
 }
 
 // late explains a tip that has no running check and no green tag.

@@ -14,11 +14,11 @@ type Part struct {
 	Name string
 }
 
-// NotStarted is the part of a place that applies on merge, and has yet to show a commit.
+// NotStarted is the status of a place that applies on merge, but has not reported on the commit yet.
 var NotStarted = Status{Outcome: note.Pending, Summary: "its apply has not started"}
 
-// Combine returns the worst of some statuses, of which there is at least one. Of equal ones, the first counts.
-// It names their places unless each of so many says the same.
+// Combine returns the worst of the statuses, or the first of equally bad ones. parts must not be empty. The summary
+// names the places that have that status, unless all have. places is their total number.
 func Combine(parts []Part, places int) Status {
 	worst := parts[0]
 	order := []string{note.Success, note.Pending, note.Failure}
@@ -77,7 +77,8 @@ func firstNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// prefixed shortens the middle of a description, because its last clause may be the next step.
+// prefixed adds a prefix to a description. If the result is too long, it shortens the middle, because the last clause
+// may be the next step.
 func prefixed(prefix, description string) string {
 	if i := strings.LastIndex(description, "; "); i >= 0 && len(description)-i < note.MaxDescription*2/3 {
 		return note.WithHint(prefix+description[:i], description[i+2:])

@@ -12,7 +12,8 @@ import (
 // Status is the apply status of a commit of a branch.
 type Status struct{ Outcome, Summary, URL string }
 
-// continued names no commit, so that it is posted only once.
+// continued is the summary of a commit that a later run has taken over. It names no commit, so that it is not posted
+// again for each one.
 const continued = "continued by the apply of a later commit"
 
 // IncludedIn is the status of a commit that a later one has applied.
@@ -20,14 +21,15 @@ func IncludedIn(commit string) Status {
 	return Status{Outcome: note.Success, Summary: "included in the apply of " + project.Short(commit)}
 }
 
-// Commits is the facts about the commits of a place whose statuses have not succeeded.
+// Commits has the facts from which the apply statuses of a place's unfinished commits are derived.
 type Commits struct {
 	Place
 
 	// Line is the mainline, newest first, and Head the commit of the newest run.
 	Line []string
 	Head string
-	// Runs has the statuses of the newest run, of those that it overlaps, and of an apply that is due.
+	// Runs has, by commit, the statuses of the newest run, of older runs that are still active, and of an apply that is
+	// about to start.
 	Runs map[string]Status
 	// Tracked are the commits that had not succeeded before, and Stored has the standings of their merges.
 	Tracked []string

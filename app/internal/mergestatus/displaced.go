@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// RewriteNotice says that a branch has lost a deployed commit, in Markdown.
+// RewriteNotice says, in Markdown, that a force push removed a deployed commit from the branch.
 func RewriteNotice(branch, env, missing string) string {
 	return fmt.Sprintf("%s was rewritten or reset, and no longer has %s, which %s had deployed. Nothing applies until the plan of every root is approved, at the next green commit.",
 		note.Inline(branch), note.Inline(project.Short(missing)), note.Inline(env))
@@ -27,18 +27,25 @@ type HistoryPlace struct {
 	AppliedSince bool
 }
 
-// Displaced returns the state of a merge that no apply will include, or the zero Wait. ended reports that nothing more will happen to it.
+// Displaced describes a merge that no apply will include as such, because of a force push or a later complete apply. It
+// returns the zero Wait for any other. ended reports that nothing more will happen to the merge.
 func (p HistoryPlace) Displaced() (w Wait, ended bool) {
-	tip, base, position := p.Line[0], p.Env.Base(), slices.Index(p.Line, p.Merge)
-	removed := position < 0 && (p.Recorded || !p.Contained)
+	tip := p.Line[0]
+	base := p.Env.Base()
+	position := slices.Index(p.Line, p.Merge)
+	// A merge that is reachable only through a second parent was on the mainline if it has a record.
+	belongsOnLine := p.Recorded || !p.Contained
+	removed := position < 0 && belongsOnLine
 	passed := position >= 0 && slices.Contains(p.Line[:position+1], base)
-	idle := tip == base && p.Env.States.Rewrite == nil || len(p.Line) == 1
+	tipApplied := tip == base && p.Env.States.Rewrite == nil
+	idle := tipApplied || len(p.Line) == 1
 	lacks := p.Branch + " was rewritten or reset, and no longer has this merge"
 	if p.Contained { // a pull request from before the rewrite has brought the old commits back
 		lacks = p.Branch + " was rewritten or reset after this merge"
 	}
+	concerned := p.Recorded || removed
 	switch missing := p.Env.Missing(p.Line); {
-	case missing != "" && (p.Recorded || removed):
+	case missing != "" && concerned:
 		return Wait{ReasonRewritten, true, p.Branch + " was rewritten or reset; the next merge plans every root, and asks for an approval",
 			RewriteNotice(p.Branch, p.Env.Name, missing) + " Merge or push any change.\n"}, false
 	case removed && p.AppliedSince:

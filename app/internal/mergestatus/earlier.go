@@ -15,16 +15,17 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// Earlier is the facts about an environment that applies first, and that a merge waits for.
+// Earlier has the facts about an environment that must apply a merge first.
 type Earlier struct {
 	Env, Branch string
-	// Missing is a commit that it has deployed and the branch lacks. Rewrite is the new tip that it has yet to approve.
+	// Missing is a commit that the environment has deployed and a force push has removed. Rewrite is the new tip, whose
+	// plan still needs an approval there.
 	Missing, Rewrite string
 	// Commits are those that the merge waits for.
 	Commits []string
-	// Whole is its newest run, if it applies as a whole and that run has stopped.
+	// Whole is the environment's newest run, if it applies all roots together and that run has stopped.
 	Whole *Run
-	// Status names its apply status.
+	// Status is the name of the environment's commit status.
 	Status string
 }
 
@@ -40,8 +41,8 @@ func (m Merge) Awaited() map[string][]string {
 	return nil
 }
 
-// MostTelling returns up to n of some unapplied merges: first those with a root that has failed, then those
-// without a pull request, and then the others in their order.
+// MostTelling returns the n unapplied merges that best explain a wait: first those with a failed root, then those
+// without a pull request, then the others in their order.
 func MostTelling(merges []record.Merge, stops map[string]record.Stop, n int) []record.Merge {
 	rank := func(m record.Merge) int {
 		own, _ := story.Stopped(m, stops)
@@ -57,14 +58,15 @@ func MostTelling(merges []record.Merge, stops map[string]record.Stop, n int) []r
 	return sorted[:min(n, len(sorted))]
 }
 
-// behindEarlier adds what an earlier environment needs, because nothing else on the merge's pull request may say so.
+// behindEarlier adds to a standing what holds up an earlier environment, because the merge's pull request may not show
+// that anywhere else.
 func (f Facts) behindEarlier(m Merge, s Standing) Standing {
 	for _, e := range m.Earlier {
 		if e.Missing != "" {
 			s.Details += RewriteNotice(e.Branch, e.Env, e.Missing) + " Merge or push any change.\n"
 			continue
 		}
-		h, found := f.holder(m, e)
+		h, found := f.blockingMerge(m, e)
 		if !found {
 			continue
 		}
@@ -92,8 +94,8 @@ func (c Cause) failure() string {
 	return fmt.Sprintf("#%d has failed in %s", c.Pull, c.Env)
 }
 
-// holder is a merge that an earlier environment has yet to apply.
-type holder struct {
+// blockingMerge is a merge that an earlier environment has yet to apply, and that another merge waits for.
+type blockingMerge struct {
 	Merge
 
 	earlier  Earlier
@@ -102,16 +104,16 @@ type holder struct {
 	whole bool
 }
 
-// holder returns the awaited merge to name: a failed one, or else the oldest that has no note of its own, or else
-// the oldest that needs a person. If a whole has applied their roots, its run holds them.
-func (f Facts) holder(m Merge, e Earlier) (_ holder, found bool) {
-	var all []holder
+// blockingMerge picks the awaited merge to name: a failed one, or else the oldest without a pull request, or else the
+// oldest that needs a person. If all are done but the environment's whole apply has stopped, it returns that run.
+func (f Facts) blockingMerge(m Merge, e Earlier) (_ blockingMerge, found bool) {
+	var all []blockingMerge
 	for _, commit := range append([]string{e.Rewrite}, e.Commits...) {
 		i := slices.IndexFunc(f.Merges, func(other Merge) bool { return other.Place == Place{e.Env, m.Member} && other.Commit == commit })
 		if i < 0 {
 			continue
 		}
-		h := holder{Merge: f.Merges[i], earlier: e, standing: f.Merges[i].own()}
+		h := blockingMerge{Merge: f.Merges[i], earlier: e, standing: f.Merges[i].own()}
 		if commit == e.Rewrite {
 			return h, true
 		}
@@ -119,24 +121,24 @@ func (f Facts) holder(m Merge, e Earlier) (_ holder, found bool) {
 			all = append(all, h)
 		}
 	}
-	for _, matters := range []func(holder) bool{
-		func(h holder) bool { return h.standing.Reason == ReasonFailed },
-		func(h holder) bool { return h.Pull == 0 },
-		func(h holder) bool { return h.standing.Next != NextWait },
+	for _, matters := range []func(blockingMerge) bool{
+		func(h blockingMerge) bool { return h.standing.Reason == ReasonFailed },
+		func(h blockingMerge) bool { return h.Pull == 0 },
+		func(h blockingMerge) bool { return h.standing.Next != NextWait },
 	} {
 		if i := slices.IndexFunc(all, matters); i >= 0 {
 			return all[i], true
 		}
 	}
 	if len(all) > 0 || len(e.Commits) == 0 || e.Whole == nil {
-		return holder{}, false
+		return blockingMerge{}, false
 	}
 	run := Merge{Place: Place{e.Env, m.Member}, Commit: e.Whole.Report.Head}
-	return holder{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
+	return blockingMerge{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
 }
 
 // describe returns the cause of the wait and what ends it, in Markdown. green is the commit that has the status.
-func (h holder) describe(green string) string {
+func (h blockingMerge) describe(green string) string {
 	what := h.pullName()
 	switch {
 	case h.whole:
@@ -149,28 +151,31 @@ func (h holder) describe(green string) string {
 	return note.Inline(h.Env) + " applies first, and has not applied " + what + ". " + h.step(green)
 }
 
-// hasRowBeside reports that a combined note of the merge says what the holder needs.
-func (h holder) hasRowBeside(m Merge) bool {
+// hasRowBeside reports whether h is m's own pull request in the earlier environment, so that a combined note already
+// says what it needs.
+func (h blockingMerge) hasRowBeside(m Merge) bool {
 	s := h.standing
-	return h.Pull != 0 && h.Pull == m.Pull && h.Commit != h.earlier.Rewrite && !s.Done() && s.Source != FromJob
+	samePull := h.Pull != 0 && h.Pull == m.Pull && h.Commit != h.earlier.Rewrite
+	return samePull && !s.Done() && s.Source != FromJob
 }
 
-func (h holder) pullName() string {
+func (h blockingMerge) pullName() string {
 	if h.Forge.Kind == engine.GitLab {
 		return fmt.Sprintf("!%d", h.Pull)
 	}
 	return fmt.Sprintf("#%d", h.Pull)
 }
 
-func (h holder) approvalStep(page string) string {
+func (h blockingMerge) approvalStep(page string) string {
 	if h.Pull != 0 && h.Commit != h.earlier.Rewrite {
 		return "It needs an approval in " + note.Inline(h.Env) + ": see the note on " + h.pullName() + ".\n"
 	}
 	return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
 }
 
-// step gives no approve line, because this note does not have the plan that it would approve.
-func (h holder) step(green string) string {
+// step says what ends the wait. It gives no approve line, because this note does not show the plan that it would
+// approve.
+func (h blockingMerge) step(green string) string {
 	s := h.standing
 	status := "the status " + note.Inline(h.earlier.Status) + " of " + note.Inline(project.Short(green))
 	page := cmp.Or(note.Link("its run page", s.URL), "the page that "+status+" links to")

@@ -4,14 +4,14 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// Trouble is why a job of the server does not get done.
+// Trouble is why one of the server's jobs makes no progress.
 type Trouble struct {
-	// Kind is the job's, and Ref finds it in the log.
+	// Kind is the kind of job, and Ref is the ID to search for in the log.
 	Kind string `json:"kind"`
 	Ref  string `json:"ref"`
-	// Holder has the environment's lease, if that is what the job waits for.
+	// Holder is the host that has the environment's lease, if the job waits for it.
 	Holder string `json:"holder,omitempty"`
-	// Cause is a few words that have nothing of the error's text, which may hold a secret.
+	// Cause is a short description. It never quotes the error, which may contain a secret.
 	Cause string `json:"cause,omitempty"`
 	// Ledger is what happened to the ledger, if the job's clone no longer trusts it.
 	Ledger string `json:"ledger,omitempty"`

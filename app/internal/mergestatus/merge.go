@@ -21,7 +21,7 @@ const NothingToApply = "nothing to apply"
 // Recording is the summary of a merge that has no record yet.
 const Recording = "merged; checking its plan and approvals"
 
-// Merge is the facts about a merge in one place. Facts that its Progress makes irrelevant may be left out.
+// Merge has the facts about a merge in one place. Those that its Progress makes irrelevant may be left out.
 type Merge struct {
 	Place
 
@@ -34,14 +34,14 @@ type Merge struct {
 	Progress reconcile.Merge
 	// Record is nil until the merge is recorded.
 	Record *record.Merge
-	// Line is set if a rewrite may have displaced the merge.
+	// Line is set if a force push may have removed the merge from the branch.
 	Line *Line
 	// Applied is the apply on the ledger that includes the merge, and Result what the ledger says of its changes.
 	Applied *record.Apply
 	Result  *Account
 	// Unconfirmed is set if the server does not trust the record of Applied.
 	Unconfirmed Wait
-	// Ending reports that the run of Applied is still to be stored.
+	// Ending reports that Applied is on the ledger, but its run is not stored yet.
 	Ending bool
 	// Run is the newest run that includes it. Retrying reports that a retry of that one is being planned.
 	Run      *Account
@@ -52,7 +52,7 @@ type Merge struct {
 	Due Due
 	// Target says why no apply includes it.
 	Target Wait
-	// Missed are its roots that the rules no longer declare.
+	// Missed are the merge's roots that the root rules no longer declare.
 	Missed    []string
 	Obstacles Obstacles
 	// Earlier has the environments that it waits for.
@@ -84,7 +84,7 @@ type Due struct {
 	Roots  []string
 }
 
-// Summary describes it.
+// Summary says what the apply waits for, in one line.
 func (d Due) Summary() string {
 	if d.Behind == "" {
 		return "the apply of " + project.Short(d.Commit) + " is starting"
@@ -120,7 +120,7 @@ func (m Merge) IsDisplaced() bool {
 
 func (f Facts) standingOf(m Merge) Standing { return f.behindEarlier(m, m.own()) }
 
-// own returns the standing that the merge's own place gives it.
+// own returns the merge's standing without regard to earlier environments.
 func (m Merge) own() Standing {
 	if top := m.TopLayer(); top != 0 {
 		return done(Ended, fmt.Sprintf("merged as part of #%d, which has the approval and the apply", top))
@@ -138,9 +138,13 @@ func (m Merge) own() Standing {
 	return m.Obstacles.holdUp(m, s)
 }
 
-// TopLayer returns the pull request whose approval decides for a lower layer of a stack that landed as one commit, or 0.
+// TopLayer returns the top pull request of a stack that was merged as one commit, if this is a lower one, and otherwise
+// 0. The top one has the approval and the apply.
 func (m Merge) TopLayer() int {
-	if !m.Stacked || m.Record == nil || m.Record.PR == nil || *m.Record.PR == m.Pull {
+	if !m.Stacked || m.Record == nil {
+		return 0
+	}
+	if m.Record.PR == nil || *m.Record.PR == m.Pull {
 		return 0
 	}
 	return *m.Record.PR
@@ -257,7 +261,8 @@ func (m Merge) ofAccount(a Account, source Source) Standing {
 	return s
 }
 
-// applied prefers the run that applied the merge, because the ledger has no values.
+// applied returns the standing of an applied merge. It prefers the stored run to the ledger, which has no attribute
+// values.
 func (m Merge) applied() Standing {
 	if m.Ending {
 		return planning(m.Applied.Commit, Due{Commit: m.Applied.Commit}.Summary())
@@ -266,15 +271,15 @@ func (m Merge) applied() Standing {
 		return m.ofRun()
 	}
 	// The ledger lists no changes for an apply that had nothing to do.
-	if m.Applied.Via == record.ViaNothing && m.Record != nil && m.Record.Own != nil && len(m.Record.Own) == 0 {
+	noOwnChanges := m.Record != nil && m.Record.Own != nil && len(m.Record.Own) == 0
+	if m.Applied.Via == record.ViaNothing && noOwnChanges {
 		return done(Applied, NothingToApply)
 	}
 	return m.ofLedger(m.Applied.Commit)
 }
 
 func (m Merge) ofLedger(commit string) Standing {
-	// An earlier release did not list the changes, or they are not to resources.
-	if m.Result == nil || !m.Result.Undone && len(m.Result.Report.Members) == 0 {
+	if !m.ledgerListsChanges() {
 		if m.Record != nil && m.Record.Status == string(report.Nothing) {
 			return done(Untouched, NothingToApply)
 		}
@@ -283,7 +288,16 @@ func (m Merge) ofLedger(commit string) Standing {
 	return m.ofAccount(*m.Result, FromLedger)
 }
 
-// inJob is the state of the job. If that has stopped for several merges, the stops say what it means for this one.
+// ledgerListsChanges is false if no change was to a resource, or if the records are too old to list changes.
+func (m Merge) ledgerListsChanges() bool {
+	if m.Result == nil {
+		return false
+	}
+	return m.Result.Undone || len(m.Result.Report.Members) > 0
+}
+
+// inJob returns the standing of a merge that a CI job applies. If the job stopped roots of other merges too, only this
+// merge's roots decide.
 func (m Merge) inJob() Standing {
 	s := Standing{
 		State: Waiting, Reason: ReasonInJob, Next: ReasonInJob.Next(), Outcome: m.Job.State, Summary: m.Job.Description,
@@ -302,7 +316,7 @@ func (m Merge) inJob() Standing {
 	return s
 }
 
-// leftOut replaces the result of a merge whose roots the rules no longer declare.
+// leftOut replaces the result of a merge whose roots the root rules no longer declare.
 func (m Merge) leftOut(result Standing) Standing {
 	hint := "this change was not made there"
 	if len(lists.Without(m.Record.Changed, m.Missed)) > 0 {

@@ -7,9 +7,9 @@ import (
 
 // Obstacles is what may keep the server from taking a merge further. Zero values mean that there is none.
 type Obstacles struct {
-	// Blocked is why no green commit includes the merge, or the rejected push that holds it up.
+	// Blocked says why no green commit includes the merge, or which rejected push holds it up.
 	Blocked Wait
-	// Unread is the hold of a comment or a review that cannot be read.
+	// Unread is set while applies are held because a comment or a review, which might be a revocation, cannot be read.
 	Unread   Wait
 	Idle     Idle
 	Troubles Troubles
@@ -17,7 +17,8 @@ type Obstacles struct {
 
 // Idle names the pools in which a branch's jobs wait without a worker.
 type Idle struct {
-	// Apply and Record are those of the merge's place, and AnyRecord that of any environment's record.
+	// Apply and Record are the pools of this place's apply and record jobs. AnyRecord is that of any environment's record
+	// job.
 	Apply, Record, AnyRecord string
 	// FirstRecord reports that an environment has no record yet. Until it has, no commit is tagged.
 	FirstRecord bool
@@ -26,7 +27,7 @@ type Idle struct {
 // Troubles says why a branch's jobs do not get done.
 type Troubles struct{ Record, Reconcile, Tick, Apply Trouble }
 
-// precedence lists what replaces a pending standing, strongest first. A failed one stays.
+// precedence lists the obstacles that replace a pending standing, strongest first. A failed standing is never replaced.
 var precedence = []func(Obstacles, Merge, Standing) Wait{
 	Obstacles.failure,
 	Obstacles.hold,
@@ -34,23 +35,24 @@ var precedence = []func(Obstacles, Merge, Standing) Wait{
 	Obstacles.trouble,
 }
 
-// holdUp returns the standing of a merge that has got as far as s.
+// holdUp adds the obstacles to s, the standing that a merge has from its progress.
 func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	for _, obstacle := range precedence {
 		if w := obstacle(o, m, s); w.Reason != "" && s.Outcome == note.Pending {
 			return s.waitingFor(w)
 		}
 	}
-	if o.Blocked.Reason != "" && (m.Progress.ApplyOnMerge || o.Blocked.Failure) {
+	blockMatters := m.Progress.ApplyOnMerge || o.Blocked.Failure
+	if o.Blocked.Reason != "" && blockMatters {
 		s.Details = o.Blocked.Details
 	}
-	if s.Reason == ReasonChecks && s.Source == "" && o.Blocked.Reason == ReasonChecks { // it knows whether any are required
+	if s.Reason == ReasonChecks && s.Source == "" && o.Blocked.Reason == ReasonChecks { // Blocked knows whether any check is required
 		s.Summary = o.Blocked.Description
 	}
 	if o.Blocked.Failure { // a retry could not start
 		s.Next = o.Blocked.Reason.Next()
 	}
-	if o.Blocked.Failure && s.Reason == ReasonApplying { // nor does the run that would have followed by itself
+	if o.Blocked.Failure && s.Reason == ReasonApplying { // the run that would follow cannot start either
 		s.Reason = o.Blocked.Reason
 		s.Cause = Cause{}
 	}
@@ -68,7 +70,8 @@ func (o Obstacles) failure(Merge, Standing) Wait {
 	return Wait{}
 }
 
-// hold does not replace a run's verdict, so that a gate keeps its approve line.
+// hold returns the wait for an unreadable comment. It does not replace a run's result, so that a gate keeps its approve
+// line.
 func (o Obstacles) hold(_ Merge, s Standing) Wait {
 	if s.Reported {
 		return Wait{}
@@ -76,17 +79,20 @@ func (o Obstacles) hold(_ Merge, s Standing) Wait {
 	return o.Unread
 }
 
-// needsRecord also holds for an apply that is due, because a newer green commit is recorded first.
+// needsRecord reports whether a merge waits for a record job. An apply that is about to start does too, because a newer
+// green commit is recorded first.
 func needsRecord(m Merge, s Standing) bool {
-	return s.Reason == ReasonRecording || s.Reason == ReasonApplying && m.Progress.State() == reconcile.Starting
+	starting := s.Reason == ReasonApplying && m.Progress.State() == reconcile.Starting
+	return s.Reason == ReasonRecording || starting
 }
 
-// onlyWorker returns the wait for a pool if no other reason remains once its job has run.
+// onlyWorker returns the wait for a pool without a worker, if that is all that the merge waits for.
 func (o Obstacles) onlyWorker(m Merge, s Standing) Wait {
+	beforeGreen := s.Reason == ReasonRecording || s.Reason == ReasonChecks
 	switch idle := o.Idle; {
 	case idle.Record != "" && needsRecord(m, s):
 		return WaitForWorker(idle.Record)
-	case idle.AnyRecord != "" && idle.FirstRecord && (s.Reason == ReasonRecording || s.Reason == ReasonChecks):
+	case idle.AnyRecord != "" && idle.FirstRecord && beforeGreen:
 		return WaitForWorker(idle.AnyRecord)
 	case idle.Apply != "" && s.Reason == ReasonApplying:
 		return WaitForWorker(idle.Apply)
@@ -94,7 +100,7 @@ func (o Obstacles) onlyWorker(m Merge, s Standing) Wait {
 	return Wait{}
 }
 
-// trouble returns that of a job which would end the wait.
+// trouble returns the trouble of the job that the merge waits for, if it has any.
 func (o Obstacles) trouble(m Merge, s Standing) Wait {
 	var jobs []Trouble
 	switch s.Reason {

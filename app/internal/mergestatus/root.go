@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// States of a root besides those of its stops.
+// The states of a root that package rootstate does not define.
 const (
 	RootCancelled rootstate.State = "cancelled"
 	// RootApplied is a root that has finished in a run which continues.
@@ -27,7 +27,7 @@ type Root struct {
 	Env  *rootstate.Overview
 	// Applied is the newest merge that changed it and has applied, and Pending the oldest that has not. Either may be "".
 	Applied, Pending string
-	// InRun is how far it is in the newest running apply that has it. The ledger knows that only later.
+	// InRun is the root's progress in the newest running apply. The ledger gets it only when that apply ends.
 	InRun InRun
 }
 
@@ -37,7 +37,7 @@ type InRun struct {
 	Applied bool
 }
 
-// RootStanding is what is true of a root.
+// RootStanding is a root's state, with the reason in words.
 type RootStanding struct {
 	State  rootstate.State
 	Reason string
@@ -74,7 +74,8 @@ func (r Root) standing(merges index) RootStanding {
 	return RootStanding{State: rootstate.UpToDate}
 }
 
-// stateOf calls a step with an unknown outcome failed, as its merge's reason and its notification do.
+// stateOf is rootstate.StateOf, but shows a step with an unknown outcome as failed, to agree with its merge's reason
+// and its notification.
 func stateOf(cause record.Cause) rootstate.State {
 	switch {
 	case cause == record.Cancelled:
@@ -115,7 +116,7 @@ func (r Root) explain(stop record.Stop) string {
 	return stop.String()
 }
 
-// remarks continues the reason of a stopped root with what only its merges know.
+// remarks returns what to append to a stopped root's reason from the standings of its merges.
 func (r Root) remarks(merges index) (text string) {
 	if e, found := merges.find(r.Place, func(e Entry) bool { return e.Cause.Failed }); found && r.waitsFor(e.Cause) {
 		text += "; " + e.Cause.failure()
@@ -128,10 +129,13 @@ func (r Root) remarks(merges index) (text string) {
 
 func (r Root) waitsFor(c Cause) bool {
 	stop := r.Env.Root(r.Name).Stop
-	return stop.Cause == record.After && stop.By == c.Env && (c.Whole || slices.Contains(stop.Merges, c.Commit))
+	if stop.Cause != record.After || stop.By != c.Env {
+		return false
+	}
+	return c.Whole || slices.Contains(stop.Merges, c.Commit)
 }
 
-// knownToLedger are the reasons that the ledger gives for each root, and sooner than a stored standing.
+// knownToLedger are the reasons for which the ledger is more current than a merge's stored standing.
 var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonFailed, ReasonFrozen, ReasonEarlier}
 
 // unlessHeldUp prefers the standing of the root's pending merge, which has the obstacles that the ledger cannot see.
@@ -140,8 +144,12 @@ func (r Root) unlessHeldUp(merges index, fromLedger RootStanding) RootStanding {
 	if !found { // a merge without a record may concern any root
 		e, found = merges.find(r.Place, func(e Entry) bool { return e.Reason == ReasonNoWorker })
 	}
+	if !found {
+		return fromLedger
+	}
+	failedOutsideRun := e.Source == "" && e.Outcome == note.Failure
 	switch {
-	case !found || slices.Contains(knownToLedger, e.Reason) && (e.Source != "" || e.Outcome != note.Failure):
+	case slices.Contains(knownToLedger, e.Reason) && !failedOutsideRun:
 		return fromLedger
 	case e.Outcome != note.Failure || fromLedger.State == rootstate.NotApplied:
 		return RootStanding{State: fromLedger.State, Reason: e.Summary}
@@ -154,7 +162,10 @@ func (r Root) unlessHeldUp(merges index, fromLedger RootStanding) RootStanding {
 // pending explains a root that has a pending merge and no recorded stop.
 func (r Root) pending() RootStanding {
 	o := r.Env
-	switch status := report.Status(o.Run.Status); {
+	status := report.Status(o.Run.Status)
+	runFailed := status == report.Failed || status == report.PlanFailed
+	runWaits := status == report.Waiting || status == report.Refused
+	switch {
 	case !o.Settings.ApplyOnMerge:
 		return RootStanding{State: rootstate.Waiting, Reason: "waits for someone to apply it; the environment does not apply on merge"}
 	case o.Age(o.Green) > o.Age(r.Pending) && o.GreenOnMerge:
@@ -163,9 +174,9 @@ func (r Root) pending() RootStanding {
 		return RootStanding{State: rootstate.Pending, Reason: "waits for CI to pass"}
 	case o.Settings.InCI():
 		return RootStanding{State: rootstate.Pending, Reason: "waits for its apply job in CI, which may be running or have failed"}
-	case r.isInRun() && (status == report.Failed || status == report.PlanFailed):
+	case r.isInRun() && runFailed:
 		return RootStanding{State: rootstate.Failed, Reason: "the environment's apply: " + o.Run.Verdict}
-	case r.isInRun() && (status == report.Waiting || status == report.Refused):
+	case r.isInRun() && runWaits:
 		return RootStanding{State: rootstate.Waiting, Reason: "the environment's apply: " + o.Run.Verdict}
 	}
 	return RootStanding{State: rootstate.Pending, Reason: "waits for the apply to start"}

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// UnenforcedHint ends the summary of a plan that no approval can open.
+// UnenforcedHint ends the summary of a plan whose gate no approval can open.
 const UnenforcedHint = "cannot be approved, see the note"
 
 // Run is the facts about an apply.
@@ -34,7 +34,7 @@ type Run struct {
 	Idle, Restarts bool
 	// Locked reports that an interrupted group or an unpushed state prevented its plan.
 	Locked bool
-	// Unenforced reports that the rules have a setting that this version cannot enforce.
+	// Unenforced reports that the gate has a setting that this version cannot enforce.
 	Unenforced bool
 	Correction bool
 }
@@ -46,7 +46,7 @@ type Gate struct {
 	Roots []string
 }
 
-// Account is what a run, or the ledger, says about one merge. Its report has only that merge's status.
+// Account is a run, or the ledger's record of one, reduced to what concerns one merge.
 type Account struct {
 	Run
 
@@ -57,7 +57,7 @@ type Account struct {
 	Blockers []story.Blocker
 }
 
-// AccountOf returns the account of a merge's story. r has the story's report.
+// AccountOf combines a merge's story with its run. r must have the story's report.
 func AccountOf(r Run, s story.Story) Account {
 	return Account{Run: r, Finished: s.Finished, Own: s.Left, Blockers: s.Blockers}
 }
@@ -65,20 +65,22 @@ func AccountOf(r Run, s story.Story) Account {
 // Stopped reports that the run has left some of the merge's roots, and will not return to them.
 func (a Account) Stopped() bool { return !a.Running && !a.Finished }
 
-// Succeeded reports that it has left nothing to apply.
+// Succeeded reports whether the run has left nothing to apply.
 func (r Run) Succeeded() bool {
 	return r.Report.Status == report.Applied || r.Report.Status == report.Nothing
 }
 
-// Failed reports that it waits for a person, because a failed step may have partly run.
+// Failed reports whether the run has failed and is not retried by itself. A failed step may have partly run, so a
+// person must decide.
 func (r Run) Failed() bool {
-	return !r.Running && !r.Restarts && (r.Report.Status == report.Failed || r.Report.Status == report.PlanFailed)
+	failed := r.Report.Status == report.Failed || r.Report.Status == report.PlanFailed
+	return failed && !r.Running && !r.Restarts
 }
 
-// Standing returns that of the apply as a whole.
+// Standing returns the standing of the apply as a whole.
 func (r Run) Standing() Standing { return Account{Run: r}.Standing() }
 
-// Standing returns that of the merge.
+// Standing returns the standing of the merge.
 func (a Account) Standing() Standing {
 	if a.Undone {
 		return done(Superseded, "superseded: reverted or overwritten before it finished applying; see the apply of "+project.Short(a.Report.Head))
@@ -100,8 +102,12 @@ func (a Account) Standing() Standing {
 // askedMeanwhile returns the own roots that wait for something else, and can be approved already.
 func (a Account) askedMeanwhile() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.atGates())), func(root string) bool {
-		cause := a.Stops[root].Cause
-		return cause == "" || cause == record.NotApproved || cause == record.ReadChanged || a.Own != nil && !slices.Contains(a.Own, root)
+		switch a.Stops[root].Cause {
+		case "", record.NotApproved, record.ReadChanged:
+			return true
+		default:
+			return a.Own != nil && !slices.Contains(a.Own, root)
+		}
 	})
 }
 
@@ -125,7 +131,8 @@ var causes = []struct {
 	{record.Queued, ReasonApplying, NextWait},
 }
 
-// reason looks at the merge's own roots, and then at those that they wait for.
+// reason says why the merge waits, and at which root. It looks at the merge's own roots first, and then at those that
+// they wait for.
 func (a Account) reason(outcome string) (_ Reason, _ Next, root string) {
 	if a.Running {
 		return ReasonApplying, NextWait, ""
@@ -144,7 +151,8 @@ func (a Account) reason(outcome string) (_ Reason, _ Next, root string) {
 	return ReasonApproval, NextApprove, ""
 }
 
-// stopsInOrder returns the stops of the own roots, and those of their blockers. A call replaces its root's stop.
+// stopsInOrder returns the stops of the merge's own roots, and then those of the roots that block them. A call replaces
+// its root's stop.
 func (a Account) stopsInOrder(calls Calls) [2]map[string]record.Stop {
 	own := map[string]record.Stop{}
 	maps.Copy(own, a.Stops)
@@ -212,7 +220,8 @@ func (r Run) Status() (outcome, summary string) {
 	return outcome, note.Description(summary)
 }
 
-// failedSoFar continues the summary of a running apply. The ledger has its failed roots only when it ends.
+// failedSoFar returns what to append to a running apply's summary if roots have failed. The ledger lists them only when
+// the apply ends.
 func failedSoFar(r report.Report) string {
 	var roots []string
 	for _, m := range r.Members {

@@ -1,12 +1,23 @@
-// Package mergestatus gives each merge and root of a branch a state, a reason and a next step.
-// Notes, statuses, pages, the API, notifications, metrics and doctor print these values. It does no I/O.
+// Package mergestatus gives each merge and root of a branch a state, a reason and a next step. Notes, commit statuses,
+// pages, the API, notifications, metrics and doctor all print these values. It does no I/O. Start at [Derive].
+//
+// It uses these terms:
+//
+//   - A [Place] is one environment of one workspace project.
+//   - A [Standing] is a merge's state in one place, with its reason and next step.
+//   - A [Wait] is a reason why a merge has not applied, in words.
+//   - A green commit has passed its required checks. Only green commits are applied.
+//   - The ledger is the git branch with chant's records. A merge's record says what it changed and who approved it.
+//   - A stop is the recorded reason why an apply left a root unapplied.
+//   - An earlier environment must apply a merge before this one does.
+//   - A note is chant's comment on a pull request. A merge's own roots are those that its pull request changed.
 package mergestatus
 
 import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// Place is an environment and project.
+// Place is an environment of a workspace project. Member names the project.
 type Place struct {
 	Env    string `json:"env"`
 	Member string `json:"member,omitempty"`
@@ -32,14 +43,14 @@ const (
 // Final reports whether nothing can change a state any more.
 func (s State) Final() bool { return s == Applied || s == Superseded || s == LeftOut }
 
-// Source names the facts that a standing comes from. A note shows them below its heading.
+// Source names the facts that a standing comes from, so that a note can show them.
 type Source string
 
-// The sources. Other standings have only their words.
+// The sources. A standing without one has only its Summary and Details.
 const (
 	FromRun      Source = "run"
 	FromLedger   Source = "ledger"
-	FromRewrite  Source = "rewrite" // the run of what a rewrite has left
+	FromRewrite  Source = "rewrite" // the first run after a force push
 	FromJob      Source = "job"
 	FromPlanning Source = "planning" // a run that is not stored yet
 )
@@ -53,11 +64,11 @@ type Cause struct {
 	Root   string `json:"root,omitempty"`
 	// Failed reports that the apply in that environment has failed.
 	Failed bool `json:"failed,omitempty"`
-	// Whole reports that Commit holds every merge there, because it applies as a whole.
+	// Whole reports that Commit's run holds up every merge there, because that environment applies all roots together.
 	Whole bool `json:"whole,omitempty"`
 }
 
-// Standing is what is true of a merge in one place.
+// Standing is the state of a merge in one place, with its reason and next step.
 type Standing struct {
 	State  State  `json:"state"`
 	Reason Reason `json:"reason,omitempty"`
@@ -66,11 +77,12 @@ type Standing struct {
 	// Outcome is the state of its commit status, and Summary the description.
 	Outcome string `json:"outcome"`
 	Summary string `json:"summary"`
-	// Details is Markdown for the note. Itself continues it with what the same merge needs in an earlier environment.
+	// Details is Markdown for the note. Itself adds what the same pull request needs in an earlier environment, which a
+	// combined note leaves out.
 	Details string `json:"-"`
 	Itself  string `json:"-"`
 	Source  Source `json:"source,omitempty"`
-	// Reported is set if the source's report gives the verdict. Otherwise Summary does.
+	// Reported is set if the note takes its headline from the source's report, and not from Summary.
 	Reported bool `json:"-"`
 	// Commit and URL are those of the run or job, if there is one.
 	Commit string `json:"commit,omitempty"`
@@ -89,13 +101,16 @@ func (s Standing) UpToDate() bool { return s.State == Applied || s.State == Unto
 
 // IsPastChecks reports whether a green commit is known to include the merge.
 func (s Standing) IsPastChecks() bool {
-	return s.Done() || s.Reason == ReasonInJob || s.Source != "" && s.Reason != ReasonChecksFailed && s.Reason != ReasonChecksMissing
+	if s.Done() || s.Reason == ReasonInJob {
+		return true
+	}
+	return s.Source != "" && s.Reason != ReasonChecksFailed && s.Reason != ReasonChecksMissing
 }
 
 // Of returns the standing of a merge that has one reason to wait.
 func Of(w Wait) Standing { return Standing{}.waitingFor(w) }
 
-// waitingFor keeps the source, so that the note still shows the run.
+// waitingFor returns the standing with w as its reason. It keeps the source, so that the note still shows the run.
 func (s Standing) waitingFor(w Wait) Standing {
 	next := Standing{
 		State: Waiting, Reason: w.Reason, Next: w.Reason.Next(), Outcome: note.Pending, Summary: note.Description(w.Description), Details: w.Details,
@@ -111,7 +126,7 @@ func done(state State, summary string) Standing {
 	return Standing{State: state, Outcome: note.Success, Summary: note.Description(summary)}
 }
 
-// Abandoned returns the standing of a merge that will never apply because of a wait.
+// Abandoned returns the standing of a merge that will never apply, for the reason in w.
 func Abandoned(w Wait) Standing {
 	s := Of(w)
 	s.State = Ended

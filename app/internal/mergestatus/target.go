@@ -5,12 +5,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Target is what the code that starts applies has found for a merge that no apply includes.
+// Target explains why no apply has started for a merge. The code that starts applies fills it in.
 type Target struct {
 	// Commit is the newest green commit, and Includes reports that it has the merge.
 	Commit, Merge string
 	Includes      bool
-	// Refused is why there is no target, and NotGreen why its tag does not count.
+	// Refused says why no commit can be applied. NotGreen says why the green tag of Commit does not count.
 	Refused, NotGreen string
 	// NotOnMerge is why applyOnMerge has not taken effect.
 	NotOnMerge string

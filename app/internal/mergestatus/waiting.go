@@ -2,8 +2,6 @@ package mergestatus
 
 // This file says why a merge has not applied, and what ends that wait.
 
-import ()
-
 // Reason is the kind of a wait. Operators alert on these names, so they must not change.
 type Reason string
 
