@@ -19,5 +19,5 @@ func (p Past) ApproversByRoot() map[string][]string {
 	return all
 }
 
-// UnapprovedIn returns the merges whose code an approval of some roots would approve too.
+// UnapprovedIn returns the unapproved merges whose code an approval of the roots would approve too.
 func (r Run) UnapprovedIn(roots []string) []record.Merge { return teller{run: r}.unapprovedIn(roots) }

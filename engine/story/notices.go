@@ -24,11 +24,15 @@ func (p Past) withNotices(r report.Report) report.Report {
 	return r
 }
 
-// isNewestEdit reports whether the merge is the last one up to a commit that changed a member. Every merge changes "".
+// isNewestEdit reports whether the merge is the last one, up to a commit, that changed a member. The member "" stands
+// for the whole run, which every merge changes.
 func (p Past) isNewestEdit(member, commit string) bool {
 	edits := func(m record.Merge) bool {
 		return member == "" || slices.Contains(m.Changed, member) || m.Own[member] != nil
 	}
 	at := slices.IndexFunc(p.Later, func(m record.Merge) bool { return m.Commit == commit })
-	return edits(p.Merge) && (at < 0 || !slices.ContainsFunc(p.Later[at:], edits))
+	if !edits(p.Merge) {
+		return false
+	}
+	return at < 0 || !slices.ContainsFunc(p.Later[at:], edits)
 }

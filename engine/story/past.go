@@ -29,25 +29,26 @@ type Past struct {
 // Fate is what has become of a change that no plan has any more.
 type Fate string
 
-// The fates. A change that did not finish has the words of its record.Result instead.
+// The fates. A change that did not finish has the description of its record.Result as its fate.
 const (
 	Applied    Fate = "applied"
 	Superseded Fate = "superseded"
 )
 
-// Settled is a change with its fate. Its entry has no attributes.
+// Settled is a change that is no longer planned, with its fate.
 type Settled struct {
 	changeset.Entry
 
 	Fate Fate
-	// effect is what it counts as, or "".
+	// effect is the action that has really taken place, or "".
 	effect changeset.Action
 }
 
 // Sum returns what two changes to a resource count as together. earlier may be "".
 func Sum(earlier, later changeset.Action) changeset.Action {
 	destroyed := earlier == changeset.Delete || earlier == changeset.Replace
-	if destroyed && (later == changeset.Create || later == changeset.Update) {
+	existsAgain := later == changeset.Create || later == changeset.Update
+	if destroyed && existsAgain {
 		return changeset.Replace
 	}
 	return later
@@ -77,8 +78,11 @@ func (p Past) AppliedBefore(commit string) bool {
 func (p Past) AppliedAt() (at time.Time) {
 	for _, run := range p.Runs {
 		for _, r := range run.Roots {
+			if r.Outcome != record.OutcomeApplied {
+				continue
+			}
 			first := at.IsZero() && slices.Contains(p.Merge.Changed, r.Root)
-			if r.Outcome == record.OutcomeApplied && (first || slices.ContainsFunc(r.Resources, p.isOwn)) {
+			if first || slices.ContainsFunc(r.Resources, p.isOwn) {
 				at, _ = time.Parse(time.RFC3339Nano, run.Timestamp) // an invalid one is not shown
 			}
 		}
@@ -101,8 +105,8 @@ func (p Past) PresentNames() []string {
 	return merges[len(p.Later)].Changed
 }
 
-// DoneDespite returns the changes that were made for the merge, or may have been, although a commit has undone it.
-// That commit's run counts only with what it has finished for this merge alone, because no other note lists that.
+// DoneDespite returns the merge's changes that were applied, or may have been, although a later commit has undone the
+// merge. Of that commit's run it counts only changes made for this merge alone, because no other note lists those.
 func (p Past) DoneDespite(commit string) []Settled {
 	p.Runs = slices.Clone(p.Runs)
 	for i, run := range p.Runs {
@@ -123,7 +127,8 @@ func (p Past) withoutShared(roots []record.RootChanges) []record.RootChanges {
 	return roots
 }
 
-// pushedSince reports whether a later direct push has a share in a change. A run's record names only pull requests.
+// pushedSince reports whether a later direct push also contributed to a change. A run's record would not say, because
+// it names only pull requests.
 func (p Past) pushedSince(part Part) bool {
 	return slices.ContainsFunc(p.Later, func(m record.Merge) bool { return m.PR == nil && m.Own[part.Root][part.Name] != "" })
 }
@@ -153,7 +158,11 @@ func (p Past) settled(pending func(Part) bool) []Settled {
 	for root, own := range p.Merge.Own {
 		for name, effect := range own {
 			action, _, _ := strings.Cut(effect, " ")
-			if part := (Part{Root: root, Name: name}); effect != record.Undone && action != string(changeset.Read) && !pending(part) && p.editedSince(p.Merge.Commit, root) {
+			if effect == record.Undone || action == string(changeset.Read) {
+				continue
+			}
+			part := Part{Root: root, Name: name}
+			if !pending(part) && p.editedSince(p.Merge.Commit, root) {
 				all[part] = Settled{Entry: changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Fate: Superseded}
 			}
 		}
@@ -180,7 +189,11 @@ func (p Past) addRun(all map[Part]Settled, commit string, root record.RootChange
 		if result.Outcome == record.OutcomeApplied && p.isAsApproved(root, c) && p.Approved[part].Action == e.Action {
 			e.Attributes = p.Approved[part].Attributes
 		}
-		if next, changed := all[part].after(e, result); changed && (next.effect != "" || !pending(part)) {
+		next, changed := all[part].after(e, result)
+		if !changed {
+			continue
+		}
+		if next.effect != "" || !pending(part) {
 			all[part] = next
 		}
 	}
@@ -192,15 +205,17 @@ func (p Past) isAsApproved(root record.RootChanges, c record.ResourceChange) boo
 	return ofPull && slices.Equal(c.Pulls, []int{number})
 }
 
-// after adds one more attempt at a change. s is zero before the first.
+// after returns the change's fate after one more attempt to apply it. s is zero before the first.
 func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, changed bool) {
 	effect := result.Effect(e.Action)
+	failedCreate := result.Outcome == record.OutcomeFailed && e.Action == changeset.Create
 	switch {
 	case s.Fate == Applied && s.Action != changeset.NoOp: // a later run has it for another merge
 		return s, false
 	case result.Outcome == record.OutcomeNotStarted:
 		return s, false
-	case effect == "" && (s.effect != "" || s.Fate == Superseded && result.Outcome == record.OutcomeFailed && e.Action == changeset.Create):
+	case effect != "":
+	case s.effect != "", s.Fate == Superseded && failedCreate:
 		return s, false
 	}
 	e.Importing = e.Importing || s.Importing
@@ -208,8 +223,8 @@ func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, chan
 	return Settled{Entry: e, Fate: Fate(result.Describe()), effect: Sum(s.effect, effect)}, true
 }
 
-// approvers returns who approved the merge's applied changes. The approvers of a later pull request, whose
-// plan only inherited them, are named only if this one had none that still counted.
+// approvers returns who approved the merge's applied changes. The approvers of a later pull request, whose plan only
+// inherited them, are named only if this merge had no valid approval.
 func (p Past) approvers() (who []string) {
 	for _, run := range p.Runs {
 		for _, root := range run.Roots {
@@ -285,7 +300,7 @@ func withApplied(r report.Report, e changeset.Entry) report.Report {
 	if !slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == e.Member }) {
 		r.Members = append(r.Members, report.Member{Member: e.Member, Status: report.MemberApplied})
 	}
-	if r.Green != nil { // that it had nothing left is not its result
+	if r.Green != nil { // the root must not be shown as having had nothing to apply
 		r.Green.Cover = slices.DeleteFunc(r.Green.Cover, func(c report.Cover) bool { return c.Member == e.Member && c.Status == report.NothingDue })
 	}
 	if d, found := r.Details[e.Member]; found {

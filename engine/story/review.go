@@ -15,15 +15,15 @@ type Reviewed struct {
 	cover.Side
 
 	Nothing map[string]bool
-	// Includes are the unapplied merges below it, and Inherited has their changes.
+	// Includes are the unapplied merges that the plan was made on top of, and Inherited has their changes.
 	Includes  []report.Merge
 	Inherited map[Part][]report.Merge
 	// Below are the approved plans of Includes.
 	Below []cover.Side
 }
 
-// IsCoveredBy reports whether someone who read an earlier plan of the same head has seen all that needs
-// their approval. What approved merges have added since, code or changes, does not.
+// IsCoveredBy reports whether someone who read an earlier plan of the same head has seen everything that needs their
+// approval. Code and changes that approved merges have added since then do not need it.
 func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	if !slices.ContainsFunc(now.Includes, isUnapproved) {
 		earlier.Sources = now.Sources
@@ -40,8 +40,8 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	return len(cover.ByApproved(earlier, now.Side, now.Nothing).Uncovered()) == 0
 }
 
-// withSharesApplied gives an earlier plan the present old values of the resources that other merges have
-// changed too. The new values, which a reviewer approves, stay as they were shown.
+// withSharesApplied updates the old values in an earlier plan for the resources that other merges have changed too. The
+// new values, which a reviewer approves, stay as they were shown.
 func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Document {
 	present := map[Part][]changeset.Attribute{}
 	for _, e := range now.Doc.Entries {
@@ -94,8 +94,8 @@ func Unapproved(a report.Approval) (commits []string) {
 
 func isUnapproved(m report.Merge) bool { return m.Approved == nil || len(m.Authors) > 0 }
 
-// isApproved reports whether a part is inherited from merges that all have a valid approval. The rest of
-// a half-applied change is marked as shared too, because it differs from what was approved.
+// isApproved reports whether a part is inherited from merges that all have a valid approval. The rest of a half-applied
+// change is not, because it differs from what was approved.
 func (now Reviewed) isApproved(part Part) bool {
 	if len(now.Inherited[part.Share()]) > 0 {
 		return false

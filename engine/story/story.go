@@ -1,5 +1,14 @@
-// Package story says what has become of a pull request's own changes in a run. Apart from [Reviewed], which decides
-// whether a review approves a plan, it only decides what is shown. It does no I/O.
+// Package story says what has become of a pull request's changes in an apply that may include other merges too. Apart
+// from [Reviewed], which decides whether a review approves a plan, it only decides what is shown. It does no I/O.
+// Start at [Tell].
+//
+// It uses these terms:
+//
+//   - A merge's own changes and roots are those that its pull request caused. The others are inherited.
+//   - A change is shared if several merges contributed to it.
+//   - A stop is the recorded reason why an apply left a root unapplied.
+//   - A round is a further plan and approval during an apply. A wave is a set of roots that can apply together.
+//   - The note is chant's comment on the pull request.
 package story
 
 import (
@@ -26,7 +35,7 @@ type Run struct {
 	// Later are the plans of its rounds and waves, and Stops has the roots that it did not start.
 	Later []*changeset.Document
 	Stops map[string]record.Stop
-	// ByRoot is false if any stopped root stops all.
+	// ByRoot reports that roots advance separately. Otherwise any stopped root stops all.
 	ByRoot, Running bool
 	// Reserved has the roots that a running apply by root may still change.
 	Reserved []string
@@ -52,7 +61,7 @@ type Story struct {
 	Settled []Settled
 	// Left are the own roots that have not finished.
 	Left []string
-	// Gated are the roots whose gates the note offers.
+	// Gated are the roots for whose gates the note shows an approve line.
 	Gated    []string
 	Blockers []Blocker
 	// OnlyBlocked reports that no own root has a reason of its own to wait.
@@ -68,6 +77,7 @@ type Blocker struct {
 	Stop   record.Stop
 }
 
+// A teller has the working state of Tell.
 type teller struct {
 	Past
 
@@ -113,37 +123,45 @@ func Tell(past Past, run Run) Story {
 	return t.finished(ran)
 }
 
-// attribute adds the parts of a root that are from other merges, and reports whether the root is the merge's own.
+// attribute records in t.others the parts of a root that are from other merges, and reports whether the root is the
+// merge's own.
 func (t teller) attribute(m report.Member) (own bool) {
 	root := m.Member
-	at, done := t.finishedAt(root), t.run.HasApplied(root, t.Merge.Commit)
-	// The run may have it for a later merge.
-	earlier := at != "" && at != t.run.Report.Head || done && at == ""
+	done := t.run.HasApplied(root, t.Merge.Commit)
+	// If an earlier run finished the root for this merge, this run has it only for a later one.
+	finishedEarlier := done
+	if at := t.finishedAt(root); at != "" {
+		finishedEarlier = at != t.run.Report.Head
+	}
 	unknown := t.mayHaveUnlisted(root)
 	var from []record.Merge
 	for _, e := range t.planned[root] {
-		authors := lineage.Authors(t.run.Range, report.PartOf(e))
-		if mine := unknown || lineage.Includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
-			own, earlier = true, earlier && (done || len(authors) > 1) // a root that it reads may have changed since
-			if part := report.PartOf(e); !done {
-				t.others.Share(part, t.without(lineage.Listing(t.run.Range, part)))
-			}
-		} else {
-			t.others[report.PartOf(e)], from = authors, lineage.Join(from, authors)
+		part := report.PartOf(e)
+		authors := lineage.Authors(t.run.Range, part)
+		orphan := len(authors) == 0 && t.takesOrphans()
+		mine := unknown || lineage.Includes(authors, t.Merge) || orphan
+		if done {
+			mine = t.hasApplied(e)
 		}
+		if !mine {
+			t.others[part] = authors
+			from = lineage.Join(from, authors)
+			continue
+		}
+		own = true
+		if done {
+			continue
+		}
+		if len(authors) <= 1 { // a root that it reads may have changed since that run
+			finishedEarlier = false
+		}
+		t.others.Share(part, t.without(lineage.Listing(t.run.Range, part)))
 	}
-	switch near := lineage.Closest(t.run.Range, root); {
-	case earlier:
+	switch {
+	case finishedEarlier:
 		own = false
-	case own || done:
-	case lineage.Includes(lineage.Causes(t.run.Range, root), t.Merge): // a later merge may list its change
-		own = true
-	case unknown, lineage.Includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
-		own = true
-	case m.IsHole():
-		own = t.run.Carries(t.Merge, root) || len(near) == 0 && t.takesOrphans()
-	default:
-		own = len(near)+len(from) == 0 && t.takesOrphans()
+	case !own && !done:
+		own = t.ownsWithoutChange(m, from)
 	}
 	if !own {
 		if len(from) == 0 {
@@ -156,11 +174,30 @@ func (t teller) attribute(m report.Member) (own bool) {
 	return own
 }
 
+// ownsWithoutChange reports whether an unapplied root is the merge's own although none of its planned changes is.
+// from are the merges that those changes come from.
+func (t teller) ownsWithoutChange(m report.Member, from []record.Merge) bool {
+	root := m.Member
+	near := lineage.Closest(t.run.Range, root)
+	emptyOrEdited := len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)
+	switch {
+	case lineage.Includes(lineage.Causes(t.run.Range, root), t.Merge): // a later merge may list its change
+		return true
+	case t.mayHaveUnlisted(root), lineage.Includes(near, t.Merge) && emptyOrEdited:
+		return true
+	case m.IsHole():
+		orphan := len(near) == 0 && t.takesOrphans()
+		return t.run.Carries(t.Merge, root) || orphan
+	}
+	return len(near)+len(from) == 0 && t.takesOrphans()
+}
+
 // mayHaveUnlisted reports whether the merge may have changed a root, and its record does not say how. A later
 // merge then lists those changes as its own.
 func (t teller) mayHaveUnlisted(root string) bool {
 	roots, known := rootstate.ChangedRoots(t.Merge)
-	return t.Merge.Own == nil && (!known || slices.Contains(roots, root))
+	mayHaveChanged := !known || slices.Contains(roots, root)
+	return t.Merge.Own == nil && mayHaveChanged
 }
 
 // without removes the pull request's own merge.
@@ -168,7 +205,8 @@ func (t teller) without(merges []record.Merge) []record.Merge {
 	return slices.DeleteFunc(merges, func(m record.Merge) bool { return m.Commit == t.Merge.Commit })
 }
 
-// creditOwn names the merge's own approval where that of another pull request, whose plan only inherited it, covers a root.
+// creditOwn makes the report name the merge's own approval for each root that a later pull request's approval covers
+// only because its plan inherited the change.
 func (t teller) creditOwn(r report.Report) report.Report {
 	if r.Green == nil {
 		return r
@@ -177,23 +215,30 @@ func (t teller) creditOwn(r report.Report) report.Report {
 	if i < 0 {
 		return r
 	}
-	own, byPull := r.Green.Merges[i], false
+	own := r.Green.Merges[i]
+	byPull := false
 	r.Green = new(*r.Green)
 	r.Green.Cover = slices.Clone(r.Green.Cover)
 	for i, c := range r.Green.Cover {
 		if c.By != nil && c.By.Op == "" && t.Merge.ApprovedSources[c.Member] != "" {
-			r.Green.Cover[i].By, byPull = &report.CoverBy{PR: *own.PR, Digest: *own.Approved}, true
+			r.Green.Cover[i].By = &report.CoverBy{PR: *own.PR, Digest: *own.Approved}
+			byPull = true
 		}
 	}
-	if byPull && len(r.Approval.ApprovedBy) > 0 && !slices.ContainsFunc(r.Green.Cover, func(c report.Cover) bool {
-		return c.Status == report.Covered && !t.others.HasRoot(c.Member) && (c.By == nil || c.By.PR != *own.PR)
-	}) {
+	coveredByOther := func(c report.Cover) bool {
+		if c.Status != report.Covered || t.others.HasRoot(c.Member) {
+			return false
+		}
+		return c.By == nil || c.By.PR != *own.PR
+	}
+	if byPull && len(r.Approval.ApprovedBy) > 0 && !slices.ContainsFunc(r.Green.Cover, coveredByOther) {
 		r.Approval.ApprovedBy = own.ApprovedBy
 	}
 	return r
 }
 
-// takesOrphans reports whether what no merge explains counts as this one's. Some note has to show it.
+// takesOrphans reports whether changes that no merge explains count as this one's. Some note has to show them, so the
+// newest merge gets them.
 func (t teller) takesOrphans() bool { return t.run.Report.Head == t.Merge.Commit }
 
 func (t teller) hasApplied(e changeset.Entry) bool {
@@ -222,13 +267,20 @@ func (t teller) isFinished(m report.Member) bool {
 	case t.run.Running:
 		return t.passed && m.Status == report.MemberApplied && !slices.Contains(t.run.Reserved, m.Member)
 	}
+	if m.Status == report.MemberApplied {
+		return true
+	}
 	idle := m.Status == report.MemberPlanned && t.coverOf(m.Member) == report.NothingDue
-	return m.Status == report.MemberApplied || idle && (t.finishedAt(m.Member) != "" || !slices.Contains(t.Merge.Changed, m.Member))
+	if !idle {
+		return false
+	}
+	return t.finishedAt(m.Member) != "" || !slices.Contains(t.Merge.Changed, m.Member)
 }
 
 // stopOf returns the reason that a root itself has to wait, or the zero Stop.
 func (t teller) stopOf(m report.Member) record.Stop {
-	r, stop := t.run.Report, t.run.Stops[m.Member]
+	r := t.run.Report
+	stop := t.run.Stops[m.Member]
 	later, _ := r.LaterOf(m)
 	switch {
 	case stop.Cause == record.Dependency || stop.Cause == record.NotStarted:
@@ -249,7 +301,10 @@ func (t teller) finished(ran bool) Story {
 	r := t.run.Report.Only(func(root string) bool { return !t.others.HasRoot(root) }, func(e changeset.Entry) bool { return !t.others.Has(e) })
 	r.Rounds = slices.DeleteFunc(roundsOf(r.Rounds, names(r.Members)), func(round report.Round) bool { return round.Status == report.WaveWaiting })
 	if r.Status != report.Applied && r.Status != report.Nothing {
-		r.Refusal, r.Message, r.Cancelled, r.Resumed = "", "", "", nil
+		r.Refusal = ""
+		r.Message = ""
+		r.Cancelled = ""
+		r.Resumed = nil
 		r.Waves = slices.DeleteFunc(slices.Clone(r.Waves), func(w report.Wave) bool { return w.Status != report.WaveApplied })
 		for i := range r.Members {
 			r.Members[i].Status = report.MemberApplied
@@ -289,7 +344,9 @@ func (t teller) unfinished(left []report.Member) Story {
 		})
 	}
 	if status := t.statusOf(left, s); status != r.Status {
-		r.Status, r.Message, r.Cancelled = status, "", ""
+		r.Status = status
+		r.Message = ""
+		r.Cancelled = ""
 	}
 	s.Settled = slices.DeleteFunc(t.settled(t.isPending), func(c Settled) bool {
 		return c.Fate == Applied && t.isPlanned(report.PartOf(c.Entry)) && !t.others.Has(c.Entry)
@@ -299,9 +356,10 @@ func (t teller) unfinished(left []report.Member) Story {
 
 // mayStillRun reports whether a running apply may yet change the result of an unfinished root.
 func (t teller) mayStillRun(m report.Member) bool {
-	failed := m.Status == report.MemberFailed && !m.Moved // one that has moved is planned again
+	failed := m.Status == report.MemberFailed && !m.Moved // if its state changed meanwhile, it is planned again
 	blocked := m.Status == report.MemberBlocked && m.BlockedBy != ""
-	ended := t.passed && (failed || blocked) && !slices.Contains(t.run.Reserved, m.Member)
+	stuck := failed || blocked
+	ended := t.passed && stuck && !slices.Contains(t.run.Reserved, m.Member)
 	return !ended && t.run.Stops[m.Member].Cause == ""
 }
 
@@ -316,21 +374,28 @@ func (t teller) isPlanned(part Part) bool {
 // isPending reports whether a change may still apply. In a root without a complete plan, any may.
 func (t teller) isPending(part Part) bool {
 	m, found := t.run.Report.ChangeSet.Member(part.Root)
-	return t.isPlanned(part) || found && (m.Status == changeset.Failed || len(m.Holes) > 0)
+	incomplete := m.Status == changeset.Failed || len(m.Holes) > 0
+	if found && incomplete {
+		return true
+	}
+	return t.isPlanned(part)
 }
 
 // statusOf returns the status of a run as it concerns some unfinished roots.
 func (t teller) statusOf(left []report.Member, s Story) report.Status {
 	status := t.run.Report.Status
 	failed := slices.ContainsFunc(left, func(m report.Member) bool { return rootstate.StateOf(t.stopOf(m).Cause) == rootstate.Failed })
-	// Nothing else explains a root that was allowed to start, as after a cancel.
+	// A root that neither has a stop nor is blocked was allowed to start, so the run was cut short, as by a cancel.
 	cutShort := slices.ContainsFunc(left, func(m report.Member) bool {
-		return t.stopOf(m).Cause == "" && t.run.Stops[m.Member].Cause == "" && (len(s.Blockers) == 0 || t.run.Report.Cancelled != "")
+		if t.stopOf(m).Cause != "" || t.run.Stops[m.Member].Cause != "" {
+			return false
+		}
+		return len(s.Blockers) == 0 || t.run.Report.Cancelled != ""
 	})
 	switch {
 	case s.Applying || status == report.Refused:
 		return status
-	case failed && (t.run.Running || status == report.Waiting):
+	case failed && t.run.Running, failed && status == report.Waiting:
 		return report.Failed
 	case failed || cutShort:
 		return status
@@ -349,21 +414,24 @@ func (t teller) blockers(left []report.Member) (all []Blocker) {
 			return slices.Contains(t.run.Upstream[own.Member], m.Member) || own.BlockedBy == m.Component || t.run.Stops[own.Member].By == m.Member
 		}
 		// A wave ends before the next one starts.
-		if !t.run.ByRoot || len(t.run.Report.Waves) > 0 && t.run.Stops[m.Member].Cause == "" || slices.ContainsFunc(left, waitsForIt) {
+		holdsWave := len(t.run.Report.Waves) > 0 && t.run.Stops[m.Member].Cause == ""
+		if !t.run.ByRoot || holdsWave || slices.ContainsFunc(left, waitsForIt) {
 			all = append(all, Blocker{Root: m.Member, Merges: t.others[Part{Root: m.Member}], Stop: stop})
 		}
 	}
 	return all
 }
 
-// roundsOf returns the rounds that have some roots. It leaves out the gate of all waiting roots if that has
-// others too, and the roots have gates of their own.
+// roundsOf returns the rounds that include one of the roots. It leaves out the joint gate of all waiting roots if that
+// covers other roots too, and each root has a gate of its own.
 func roundsOf(rounds []report.Round, roots []string) []report.Round {
 	isAmong := func(m report.RoundMember) bool { return slices.Contains(roots, m.Member) }
 	separate := slices.ContainsFunc(rounds, func(r report.Round) bool { return r.Roots && r.Component != "" })
 	return slices.DeleteFunc(slices.Clone(rounds), func(r report.Round) bool {
-		joint := r.Roots && r.Component == "" && separate && slices.ContainsFunc(r.Members, func(m report.RoundMember) bool { return !isAmong(m) })
-		return joint || !slices.ContainsFunc(r.Members, isAmong)
+		joint := r.Roots && r.Component == ""
+		hasOthers := slices.ContainsFunc(r.Members, func(m report.RoundMember) bool { return !isAmong(m) })
+		redundant := joint && separate && hasOthers
+		return redundant || !slices.ContainsFunc(r.Members, isAmong)
 	})
 }
 
@@ -372,9 +440,12 @@ func Stopped(m record.Merge, stops map[string]record.Stop) (own map[string]recor
 	own = map[string]record.Stop{}
 	for root, stop := range stops {
 		concern := rootstate.Concerns(m, root, stop.Upstream)
+		unlisted := m.Own[root] == nil
+		unconcerned := concern == rootstate.Unconcerned && unlisted
 		// Without a plan, only a freeze is known not to come from an upstream change.
-		inherited := concern == rootstate.Indirect && m.Own != nil && m.Own[root] == nil && stop.Cause == record.Frozen
-		if concern == rootstate.Unconcerned && m.Own[root] == nil || inherited {
+		frozenDependent := concern == rootstate.Indirect && stop.Cause == record.Frozen
+		inherited := frozenDependent && m.Own != nil && unlisted
+		if unconcerned || inherited {
 			others = true
 		} else {
 			own[root] = stop
