@@ -1,6 +1,11 @@
-// Package central decides what the rules in the server's settings add to those of a repository. It does no I/O.
+// Package central decides what the central rules add to a repository's own approval settings. It does no I/O.
 //
-// The rules become parts of the policy and the rulebook that every gate already reads: see Tighten and Set.Rules.
+// A central rule is an entry of `rules` in the server's settings. It can require approvals, reviews, signatures, owners
+// or a policy, and a repository cannot loosen it. [Tighten] and [Set.Rules] merge central rules into the settings that
+// every gate (a point where a run waits for an approval) already reads.
+//
+// Gates trust the records on the ledger, the git branch where chant stores approvals, merges and applies. So this
+// package also says which edits of others to the ledger make it untrustworthy.
 package central
 
 import (
@@ -15,17 +20,18 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Prefix starts the name of a server's rule among owners and policies. No declared name has a colon.
+// Prefix starts the name of a central rule where it is listed among owner rules and policies. No declared name has a
+// colon.
 const Prefix = "server:"
 
 // PolicyDir is the directory of a policy's files, in the working directory of its check.
 const PolicyDir = "policy"
 
-// Rule is an entry of the server's rules, with the files that it names.
+// Rule is a central rule, with the contents of the files that it names.
 type Rule struct {
 	project.CentralRule
 
-	// Envs are globs. Without any, the rule selects every environment.
+	// Envs are globs. Without any, the central rule selects every environment.
 	Envs []string
 	// Authors maps lower-case commit addresses to a principal or project.ToolAuthor.
 	Authors map[string]string
@@ -34,27 +40,28 @@ type Rule struct {
 	Files map[string][]byte `json:"-"`
 }
 
-// Set is the rules that select one repository.
+// Set has the central rules that select one repository.
 type Set []Rule
 
 func (s Set) where(wanted func(Rule) bool) Set {
 	return slices.DeleteFunc(slices.Clone(s), func(r Rule) bool { return !wanted(r) })
 }
 
-// In returns the rules that select an environment. Case is ignored, so that Prod is no way around prod.
+// In returns the central rules that select an environment. Case is ignored, so that naming it Prod does not evade a
+// rule for prod.
 func (s Set) In(env string) Set {
 	return s.where(func(r Rule) bool {
 		return len(r.Envs) == 0 || slices.ContainsFunc(r.Envs, func(glob string) bool { return pools.Matches(strings.ToLower(glob), strings.ToLower(env)) })
 	})
 }
 
-// Enforced leaves out the rules that only warn.
+// Enforced leaves out the central rules that only warn.
 func (s Set) Enforced() Set { return s.where(func(r Rule) bool { return !r.WarnOnly }) }
 
-// OnTrial returns the rules that only warn.
+// OnTrial returns the central rules that only warn.
 func (s Set) OnTrial() Set { return s.where(func(r Rule) bool { return r.WarnOnly }) }
 
-// Enforcing returns the set as if a rule, or every rule if name is "", did not only warn.
+// Enforcing returns the set with warnOnly turned off for the named central rule, or for all if name is "".
 func (s Set) Enforcing(name string) Set {
 	s = slices.Clone(s)
 	for i := range s {
@@ -66,7 +73,7 @@ func (s Set) Enforcing(name string) Set {
 	return s
 }
 
-// Requirements returns the rules in the form that gates, notes and records have.
+// Requirements returns the central rules without their selectors and files, as gates, notes and records store them.
 func (s Set) Requirements() (all []project.CentralRule) {
 	for _, r := range s {
 		all = append(all, r.CentralRule)
@@ -74,7 +81,7 @@ func (s Set) Requirements() (all []project.CentralRule) {
 	return all
 }
 
-// Key changes with the rules. It is "" without any.
+// Key is a hash of the central rules. It is "" without any.
 func (s Set) Key() string {
 	if len(s) == 0 {
 		return ""
@@ -83,7 +90,7 @@ func (s Set) Key() string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(text))
 }
 
-// Rules returns the owners and policies of the rules of one environment.
+// Rules converts the central rules of one environment to owner rules and policies.
 func (s Set) Rules() []project.Rule {
 	rules := Owners(s.Enforced().Requirements())
 	for _, r := range s {
@@ -109,7 +116,8 @@ func (s Set) PolicyFiles(policy project.Rule) map[string][]byte {
 	return nil
 }
 
-// Authors returns the mappings of the enforced rules. alone reports that the repository's own do not count.
+// Authors returns the enforced central rules' mappings from email addresses to users. alone reports that the
+// repository's own mappings do not count.
 func (s Set) Authors() (authors map[string]string, alone bool) {
 	authors = map[string]string{}
 	for _, r := range s.Enforced() {
@@ -119,7 +127,7 @@ func (s Set) Authors() (authors map[string]string, alone bool) {
 	return authors, alone
 }
 
-// Owners returns the approvals that some rules require from people and teams.
+// Owners returns an owner rule for each central rule that sets approvalFrom.
 func Owners(rules []project.CentralRule) (owners []project.Rule) {
 	for _, r := range rules {
 		if len(r.ApprovalFrom) > 0 {
@@ -129,7 +137,7 @@ func Owners(rules []project.CentralRule) (owners []project.Rule) {
 	return owners
 }
 
-// Tighten returns an environment in which some enforced rules hold beside its own.
+// Tighten returns the environment with the requirements of enforced central rules added to its own.
 func Tighten(env project.Env, rules []project.CentralRule) project.Env {
 	env.Central = rules
 	for _, r := range rules {
@@ -143,7 +151,7 @@ func Tighten(env project.Env, rules []project.CentralRule) project.Env {
 	return env
 }
 
-// quorum returns how many people a rule needs. With 0, a merge may still approve its own plan.
+// quorum returns how many approvers a central rule needs. With 0, merging may still count as the approval.
 func quorum(r project.CentralRule) int {
 	if r.RequireReview || r.RequireSignatures {
 		return max(1, r.MinApprovals)
@@ -151,7 +159,7 @@ func quorum(r project.CentralRule) int {
 	return r.MinApprovals
 }
 
-// Lost returns the first enforced rule that demands more of an apply than some others do together.
+// Lost returns the first enforced central rule of s whose requirements others do not meet together.
 func (s Set) Lost(others Set) (lost Rule, found bool) {
 	others = others.Enforced()
 	for _, r := range s.Enforced() {
@@ -162,16 +170,19 @@ func (s Set) Lost(others Set) (lost Rule, found bool) {
 	return Rule{}, false
 }
 
+// imply reports whether each requirement of r is also made by one of the set's central rules.
 func (s Set) imply(r Rule) bool {
 	has := func(required bool, meets func(Rule) bool) bool { return !required || slices.ContainsFunc(s, meets) }
-	return has(quorum(r.CentralRule) > 0, func(o Rule) bool { return quorum(o.CentralRule) >= quorum(r.CentralRule) }) &&
-		has(r.RequireReview, func(o Rule) bool { return o.RequireReview }) &&
-		has(r.RequireSignatures, func(o Rule) bool { return o.RequireSignatures }) &&
-		has(len(r.ApprovalFrom) > 0, func(o Rule) bool { return slices.Equal(o.ApprovalFrom, r.ApprovalFrom) }) &&
-		has(r.Policy != "", func(o Rule) bool { return o.Policy == r.Policy && slices.Equal(o.WaivedBy, r.WaivedBy) })
+	hasQuorum := has(quorum(r.CentralRule) > 0, func(o Rule) bool { return quorum(o.CentralRule) >= quorum(r.CentralRule) })
+	hasReview := has(r.RequireReview, func(o Rule) bool { return o.RequireReview })
+	hasSignatures := has(r.RequireSignatures, func(o Rule) bool { return o.RequireSignatures })
+	hasOwners := has(len(r.ApprovalFrom) > 0, func(o Rule) bool { return slices.Equal(o.ApprovalFrom, r.ApprovalFrom) })
+	hasPolicy := has(r.Policy != "", func(o Rule) bool { return o.Policy == r.Policy && slices.Equal(o.WaivedBy, r.WaivedBy) })
+	hasApprovals := hasQuorum && hasReview && hasSignatures
+	return hasApprovals && hasOwners && hasPolicy
 }
 
-// Differ reports whether two lists of rules could decide a gate differently.
+// Differ reports whether two lists of central rules could decide a gate differently.
 func Differ(a, b []project.CentralRule) bool {
 	key := func(rules []project.CentralRule) string {
 		var s Set

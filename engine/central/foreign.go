@@ -15,24 +15,26 @@ type Edit struct {
 	Path   string `json:"path"`
 	// Env is the environment whose gates it could open, or "" for all.
 	Env string `json:"env,omitempty"`
-	// HasSeal is set if the commit has a seal that the server cannot verify. It may be the server's own, under a lost key.
+	// HasSeal is set if the commit claims to be the server's, with a seal that the server cannot verify. The seal may be
+	// forged, or made with a lost key.
 	HasSeal bool `json:"hasSeal,omitempty"`
 }
 
-// unauthorising are the directories whose files approve nothing, or are checked against the hash in their name.
-var unauthorising = []string{"_documents", "_sources", "_waiting", "_refused", "_groups", "_apply-jobs", "_deployments", "_last-deployments", "_pull-envs"}
+// harmlessDirs are the ledger directories whose files approve nothing, or are checked against the hash in their name.
+var harmlessDirs = []string{"_documents", "_sources", "_waiting", "_refused", "_groups", "_apply-jobs", "_deployments", "_last-deployments", "_pull-envs"}
 
 // Concerns reports whether an edit to a file could open a gate.
 func Concerns(path string) bool {
 	dir, _ := record.Locate(path)
-	return strings.HasPrefix(dir, "_") && !slices.Contains(unauthorising, dir)
+	return strings.HasPrefix(dir, "_") && !slices.Contains(harmlessDirs, dir)
 }
 
-// Affected returns the environments whose gates an edit could open, where "" is all of them. Gates trust the records
-// of merges and applies, and that a revocation stays.
+// Affected returns the environments whose gates an edit could open, where "" means all. Gates rely on the records of
+// merges and applies, and on revocations not being deleted.
 func Affected(change custody.Change) []string {
 	dir, env := record.Locate(change.Path)
-	before, after := change.Before, change.After
+	before := change.Before
+	after := change.After
 	if dir == "_holds" {
 		before = custody.WithoutFreezes(before)
 		after = custody.WithoutFreezes(after)
@@ -48,18 +50,22 @@ func Affected(change custody.Change) []string {
 	return []string{env}
 }
 
-// onlyAppends reports whether every earlier line is intact. New lines count only if they are confirmed.
+// onlyAppends reports whether every earlier line is intact. Appending is harmless, because a new approval counts only
+// if the forge confirms it or it is signed.
 func onlyAppends(before, after []byte) bool {
 	before = bytes.TrimSuffix(before, []byte("\n"))
 	rest, intact := bytes.CutPrefix(after, before)
-	return intact && (len(before) == 0 || len(rest) == 0 || rest[0] == '\n')
+	if !intact {
+		return false
+	}
+	return len(before) == 0 || len(rest) == 0 || rest[0] == '\n'
 }
 
 func repairEnv(data []byte) []string {
 	if data == nil {
 		return nil
 	}
-	repair, _ := record.ParseRepair(data) // an invalid one concerns all
+	repair, _ := record.ParseRepair(data) // an invalid one has no Env, and so concerns all
 	return []string{repair.Env}
 }
 
@@ -68,14 +74,16 @@ type Scan struct {
 	// Accepted is the commit up to which the ledger is trusted, and Tip the newest one that was looked at.
 	Accepted string `json:"accepted"`
 	Tip      string `json:"tip"`
-	// Edits has the first one for each environment.
+	// Edits has the first edit that concerns each environment.
 	Edits []Edit `json:"edits,omitempty"`
 }
 
-// Add notes an edit, if it is the first that concerns its environment and an enforced rule selects that.
+// Add records an edit if it is the first for its environment, and an enforced central rule selects that environment.
 func (s *Scan) Add(edit Edit, rules Set) {
-	known := slices.ContainsFunc(s.Edits, func(e Edit) bool { return e.Env == edit.Env })
-	if !known && (edit.Env == "" || len(rules.In(edit.Env).Enforced()) > 0) {
+	if slices.ContainsFunc(s.Edits, func(e Edit) bool { return e.Env == edit.Env }) {
+		return
+	}
+	if edit.Env == "" || len(rules.In(edit.Env).Enforced()) > 0 {
 		s.Edits = append(s.Edits, edit)
 	}
 }

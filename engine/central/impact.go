@@ -1,6 +1,6 @@
 package central
 
-// This file decides what other rules of the server would change in an environment.
+// This file previews what a proposed set of central rules would change in an environment.
 
 import (
 	"maps"
@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Impact is how one rule would change. A proposed rule that only warns is compared as if it were enforced.
+// Impact is how one central rule would change. A proposed one that only warns is compared as if it were enforced.
 type Impact struct {
 	Rule     string `json:"rule"`
 	WarnOnly bool   `json:"warnOnly,omitempty"`
@@ -23,7 +23,7 @@ type Impact struct {
 	Changed []string `json:"changed,omitempty"`
 }
 
-// Impacts returns the changes from the rules that an environment has now to the proposed ones.
+// Impacts returns the changes from an environment's current central rules to the proposed ones.
 func Impacts(forge engine.Instance, now, proposed Set) (changes []Impact) {
 	now = now.Enforced()
 	for _, next := range proposed {
@@ -31,7 +31,8 @@ func Impacts(forge engine.Instance, now, proposed Set) (changes []Impact) {
 		if next.MinApprovals > old.MinApprovals { // the higher quorum still requires the lower one
 			old.MinApprovals = 0
 		}
-		was, will := phrases(forge, old), phrases(forge, next)
+		was := phrases(forge, old)
+		will := phrases(forge, next)
 		c := Impact{Rule: next.Name, WarnOnly: next.WarnOnly, Required: lists.Without(will, was), NoLongerRequired: lists.Without(was, will)}
 		if enforced {
 			c.Changed = otherSettings(old, next)
@@ -48,7 +49,8 @@ func Impacts(forge engine.Instance, now, proposed Set) (changes []Impact) {
 	return changes
 }
 
-// NewPolicies names the proposed rules whose policy has not checked the stored plans in its present form.
+// NewPolicies names the proposed central rules whose policy is new or changed, so that stored plans have no result for
+// it.
 func NewPolicies(now, proposed Set) (names []string) {
 	for _, next := range proposed {
 		old, _ := named(now.Enforced(), next.Name)
@@ -66,7 +68,7 @@ func named(rules Set, name string) (Rule, bool) {
 	return Rule{}, false
 }
 
-// phrases has one for each requirement of a rule.
+// phrases describes each requirement of a central rule separately.
 func phrases(forge engine.Instance, r Rule) (all []string) {
 	for _, part := range []project.CentralRule{
 		{MinApprovals: r.MinApprovals}, {RequireReview: r.RequireReview}, {ApprovalFrom: r.ApprovalFrom},
@@ -79,7 +81,7 @@ func phrases(forge engine.Instance, r Rule) (all []string) {
 	return all
 }
 
-// Requires lists a rule's requirements as plain text, with the names that people have on a forge.
+// Requires lists a central rule's requirements as plain text, with users named as the forge shows them.
 func Requires(forge engine.Instance, r project.CentralRule) string {
 	return r.Requires(func(people []string) string { return strings.Join(shortNames(forge, people), " or ") })
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Lacks lists what keeps a plan from being approved at a gate with a quorum. It is empty if nothing does.
+// Lacks lists what a plan still needs to pass a gate with the given quorum. It is empty if the plan is approved.
 func Lacks(forge engine.Instance, plan digest.Digest, a report.Approval, quorum int) (all []string) {
 	quorum = max(1, quorum)
 	given := a.Partial

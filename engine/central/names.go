@@ -14,7 +14,7 @@ type NameList struct {
 	Names []string
 }
 
-// RuleLists returns the lists of some of the server's rules.
+// RuleLists returns the lists of owners and waivers in central rules.
 func RuleLists(rules []project.CentralRule) (all []NameList) {
 	for _, rule := range rules {
 		where := "the server's rule " + rule.Name
@@ -49,7 +49,7 @@ type NameLookup struct {
 	Name   string
 	IsTeam bool
 	Absent bool
-	// Needs is the permission without which the forge refuses to show a team's members.
+	// Needs is the permission that chant lacks to list the team, if the forge refused.
 	Needs string
 }
 
@@ -74,8 +74,8 @@ type NameFault struct {
 	Blocks bool
 }
 
-// NameFaults returns those of some lists, once each. A hidden team blocks its list, because each approval of someone
-// who is not listed by name then fails with an error.
+// NameFaults returns the faulty entries of the lists, once each. A team that chant cannot read blocks its whole list,
+// because checking anyone who is not listed by name then fails.
 func NameFaults(lists []NameList, found map[string]NameLookup) (all []NameFault) {
 	for _, list := range lists {
 		someoneExists := slices.ContainsFunc(list.Names, func(entry string) bool { return found[entry].Fault() == "" })

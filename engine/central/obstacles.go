@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Obstacle is why nothing could apply in an environment under the server's rules.
+// Obstacle is why nothing could apply in an environment under the central rules.
 type Obstacle struct {
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -32,7 +32,8 @@ func AddedObstacles(base, head *project.Declaration, env project.Env, rules []pr
 	})
 }
 
-// Obstacles returns those of a declared environment under some enforced rules. identity is the declaration's, or nil.
+// Obstacles returns the obstacles of a declared environment under enforced central rules. identity is the
+// declaration's, or nil.
 func Obstacles(declared project.Env, identity *project.Identity, rules []project.CentralRule) (all []Obstacle) {
 	if len(rules) == 0 {
 		return nil
@@ -47,7 +48,9 @@ func Obstacles(declared project.Env, identity *project.Identity, rules []project
 			"add approvers to the declaration while the rule has warnOnly, or lower minApprovals"})
 	}
 	gate := env.Rule(identity, env.Gate, env.WaveGate)
-	if signers, needed := countSigners(rules), max(1, gate.MinApprovals); gate.Signed() && !gate.MergeApproves && signers < needed {
+	signers := countSigners(rules)
+	needed := max(1, gate.MinApprovals)
+	if gate.Signed() && !gate.MergeApproves && signers < needed {
 		listed := "no signers"
 		if signers > 0 {
 			listed = fmt.Sprintf("the keys of only %d of the %d people who must sign", signers, needed)

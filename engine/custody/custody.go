@@ -1,7 +1,9 @@
-// Package custody decides what a server believes of the changes that others make to its ledger.
+// Package custody decides which changes by others to the ledger a server believes. The ledger is the git branch where
+// chant stores approvals and the records of merges and applies.
 //
-// Anyone who can push to the ledger can write any record. So a server claims the environments that it records
-// or applies. In those, others can stop an apply, but nothing that they write or delete allows one.
+// Anyone who can push to that branch can write any record. So a server claims the environments that it records
+// or applies. In those, others can stop an apply, as with a freeze or a revocation, but nothing that they write or
+// delete allows one.
 package custody
 
 import (

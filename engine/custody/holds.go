@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// keepHolds adds the new freezes of a change, and ends none. The other holds are those of the host that applies.
+// keepHolds is Keep for an environment's holds. Others may add a freeze, but not end one. The other kinds of hold
+// belong to the host that applies.
 func (c Claims) keepHolds(env string, own []byte, change Change) []byte {
 	after, err := record.ParseHolds(change.After)
 	if err != nil {
@@ -30,7 +31,7 @@ func (c Claims) keepHolds(env string, own []byte, change Change) []byte {
 		if has(before.Acts, act) || act.Ends {
 			continue
 		}
-		act.Comment = "" // the server would take that comment for answered
+		act.Comment = "" // otherwise the server would skip that comment as already answered
 		if !has(kept.Acts, act) {
 			kept.Acts = append(kept.Acts, act)
 		}
@@ -41,7 +42,7 @@ func (c Claims) keepHolds(env string, own []byte, change Change) []byte {
 	return kept.JSON()
 }
 
-// narrows reports whether a freeze is what an unfreeze has left of an earlier one.
+// narrows reports whether a freeze is just the rest of an earlier one, after some of its roots were unfrozen.
 func narrows(freeze record.Hold, before record.Holds) bool {
 	return slices.ContainsFunc(before.Freezes(), func(earlier record.Hold) bool {
 		if earlier.By != freeze.By || earlier.Timestamp != freeze.Timestamp {

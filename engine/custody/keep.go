@@ -14,13 +14,14 @@ type Change struct {
 	Before, After []byte
 }
 
-// The directories that the server keeps to itself, by the role that it needs for that.
+// The ledger directories that only the server may write: mergeDirs in any claimed environment, and applyDirs where it
+// also applies.
 var (
 	mergeDirs = []string{"_merges", "_rewrites", "_rules"}
 	applyDirs = []string{"_applies", "_changes", "_corrections", "_green-applies", "_partial-applies", "_states"}
 )
 
-// Guards reports whether the server may disbelieve a change to a file.
+// Guards reports whether changes by others to a file must pass through Keep.
 func (c Claims) Guards(path string) bool {
 	dir, env := record.Locate(path)
 	switch {
@@ -90,8 +91,8 @@ func Leaves(path string, kept, theirs []byte) bool {
 	return dir == "_waiting" || slices.Contains(applyDirs, dir)
 }
 
-// Doubts reports whether a change, made while an environment was not claimed, would be ignored if the server applied there.
-// A line at a gate is checked when it is counted, so it raises no doubt.
+// Doubts reports whether the server would have ignored a change if it had applied in env at the time. It is asked when
+// the server takes an environment over. Approvals raise no doubt, because each is checked when it is counted.
 func Doubts(env string, change Change) bool {
 	if !Concerns(env, change.Path) {
 		return false
@@ -100,11 +101,14 @@ func Doubts(env string, change Change) bool {
 	return !bytes.Equal(applying.Keep(change.Before, change), change.After)
 }
 
-// Concerns reports whether Doubts needs the content of a file.
+// Concerns reports whether a change to a file can raise a doubt in env, so that callers read only those files.
 func Concerns(env, path string) bool {
 	dir, name := record.Locate(path)
+	if dir == "_repairs" {
+		return true
+	}
 	ofEnv := dir == "_holds" || slices.Contains(mergeDirs, dir) || slices.Contains(applyDirs, dir)
-	return ofEnv && name == env || dir == "_repairs"
+	return ofEnv && name == env
 }
 
 // leavesRepair reports whether a repair is absent, or in an environment that the server does not apply.

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// keepLines appends the lines that a change adds to those of own, so none is ever lost. admit returns the form in
-// which a line is kept, or nil.
+// keepLines appends to own the lines that a change adds, and ignores deletions. admit returns the form in which a line
+// is kept, or nil to drop it.
 func keepLines(own []byte, change Change, admit func(own, line []byte) []byte) []byte {
 	earlier := map[string]int{}
 	for _, line := range linesOf(change.Before) {
@@ -39,8 +39,8 @@ func linesOf(file []byte) [][]byte {
 	return lines
 }
 
-// gateLine keeps a line from passing for one that the server read from the forge. The server would take the comment
-// that it names for answered.
+// gateLine admits another writer's line to a gate file, but not as one that came from the forge. Otherwise the server
+// would skip the comment that it names as already answered.
 func (c Claims) gateLine(own, line []byte) []byte {
 	if slices.ContainsFunc(linesOf(own), func(kept []byte) bool { return bytes.Equal(kept, line) }) {
 		return nil // put back after a deletion that was never believed
@@ -53,7 +53,8 @@ func (c Claims) gateLine(own, line []byte) []byte {
 	return r.Line()
 }
 
-// waitingLine refuses a line that says which plan an approval at the server's own gates is for.
+// waitingLine drops another writer's record of a waiting plan at a gate that the server decides, because it says which
+// plan an approval is for.
 func (c Claims) waitingLine(_, line []byte) []byte {
 	var waiting struct {
 		Op  string `json:"op"`

@@ -1,6 +1,6 @@
-// Package green decides whether a commit is green: it judges check runs against
-// the declaration, says which ci tag is due and which tags count. It reads no
-// forge and no repository and makes no tag.
+// Package green decides whether a commit is green: whether it has passed the checks that ci.green requires, which are
+// grouped into phases. chant applies only green commits. A git tag records that a commit became green, and another
+// revokes that if a check fails later. The package says which tag is due and which tags count. It does no I/O.
 package green
 
 import (
@@ -9,15 +9,14 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// CheckRun is one run of a check, or what a forge without check runs offers in
-// its place: a job or a commit status.
+// CheckRun is one run of a check. On a forge without check runs, it is a job or a commit status.
 type CheckRun struct {
 	ID         int64  // larger is later, among runs of one name
-	Name       string // as patterns of ci.green match it
-	Status     string // "completed", or anything else while it is not
-	Conclusion string // "success", "skipped", "failure" ...; empty while running
-	URL        string // page for people
-	Source     string // who says so, where the forge tells who speaks for CI
+	Name       string // what the patterns of ci.green match
+	Status     string // "completed" once it has ended
+	Conclusion string // such as "success", "skipped" or "failure"; empty while running
+	URL        string // its web page
+	Source     string // the app or account that reported it, if the forge says
 	Workflow   string // distinguishes checks that have the same name and source
 	Ref        string // short name of the branch or tag that started the run, if known
 	Scheduled  bool   // started by a schedule
@@ -46,9 +45,9 @@ type Verdict struct {
 	Phases map[string][]CheckRun
 }
 
-// Judge reads the runs of one commit. Only the latest attempt of a name counts, of each source: whoever may write a
-// status under the name of a check cannot hide that the check failed. A declaration that requires nothing never passes:
-// no phase could have failed. The exception is greenOnMerge.
+// Judge returns the verdict on one commit's runs. The latest attempt of each check counts separately for each source,
+// so that someone who can post a status under a check's name cannot hide its failure. If no phase is required, the
+// commit never passes, unless greenOnMerge is set.
 func Judge(g project.Green, runs []CheckRun) Verdict {
 	latest := latestByName(runs)
 	v := Verdict{State: Pass, Phases: make(map[string][]CheckRun, len(g.Require))}
@@ -60,7 +59,9 @@ func Judge(g project.Green, runs []CheckRun) Verdict {
 		v.Phases[name] = matched
 		switch {
 		case state == Fail && v.State != Fail:
-			v.State, v.Phase, v.Run = Fail, name, failing
+			v.State = Fail
+			v.Phase = name
+			v.Run = failing
 		case state == Pending && v.State == Pass:
 			v.State = Pending
 		}
@@ -125,7 +126,8 @@ func matches(pattern, name string) bool {
 	if len(parts) == 1 {
 		return pattern == name
 	}
-	first, last := parts[0], parts[len(parts)-1]
+	first := parts[0]
+	last := parts[len(parts)-1]
 	if len(name) < len(first)+len(last) || !strings.HasPrefix(name, first) || !strings.HasSuffix(name, last) {
 		return false
 	}

@@ -23,7 +23,7 @@ func latestByName(runs []CheckRun) []CheckRun {
 	}
 	out := make([]CheckRun, 0, len(byName))
 	for _, attempts := range byName {
-		out = append(out, counting(attempts))
+		out = append(out, decidingRun(attempts))
 	}
 	slices.SortFunc(out, func(a, b CheckRun) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Source, b.Source), cmp.Compare(a.Workflow, b.Workflow), cmp.Compare(a.ID, b.ID))
@@ -31,27 +31,28 @@ func latestByName(runs []CheckRun) []CheckRun {
 	return out
 }
 
-// counting returns the run of one check that no later one replaces.
-func counting(attempts []CheckRun) CheckRun {
+// decidingRun returns the attempt of a check that no later one replaces.
+func decidingRun(attempts []CheckRun) CheckRun {
 	slices.SortStableFunc(attempts, func(a, b CheckRun) int { return cmp.Compare(a.ID, b.ID) })
 	kept := attempts[0]
 	for i, r := range attempts[1:] {
-		// Where each change of a run is a status of its own, only the last one says how it ended.
-		ended := r.Status != "completed" && slices.ContainsFunc(attempts[i+2:], func(later CheckRun) bool { return later.ID > r.ID && !onOtherRef(r, later) })
-		if !ended && replaces(r, kept) {
+		// On a forge that posts a new status for each change of a run, a pending one is outdated by any later one.
+		outdated := r.Status != "completed" && slices.ContainsFunc(attempts[i+2:], func(later CheckRun) bool { return later.ID > r.ID && !onOtherRef(r, later) })
+		if !outdated && replaces(r, kept) {
 			kept = r
 		}
 	}
 	return kept
 }
 
-// replaces reports whether a run takes the place of one that is not newer. Of two with one ID, the one
-// that does not pass counts. A run on another ref that reached no verdict says nothing about the commit.
+// replaces reports whether r takes the place of kept, which is not newer. Of two runs with one ID, the one that does
+// not pass counts. A skipped or cancelled run on another ref says nothing about the commit.
 func replaces(r, kept CheckRun) bool {
+	noVerdict := skipped(r) || r.Conclusion == "cancelled"
 	switch {
 	case r.ID == kept.ID:
 		return kept.Conclusion == "success"
-	case !onOtherRef(r, kept) || !skipped(r) && r.Conclusion != "cancelled":
+	case !onOtherRef(r, kept) || !noVerdict:
 		return true
 	case kept.Status != "completed": // a job that waits for a person may never run
 		return kept.Status != "in_progress" && kept.Status != "running"
@@ -60,7 +61,9 @@ func replaces(r, kept CheckRun) bool {
 }
 
 func onOtherRef(a, b CheckRun) bool {
-	return a.Ref != b.Ref && a.Ref != "" && b.Ref != "" || a.PushID != b.PushID && a.PushID != 0 && b.PushID != 0
+	otherRef := a.Ref != b.Ref && a.Ref != "" && b.Ref != ""
+	otherPush := a.PushID != b.PushID && a.PushID != 0 && b.PushID != 0
+	return otherRef || otherPush
 }
 
 // skipped reports whether a run ended without checking anything.

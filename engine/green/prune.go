@@ -5,21 +5,23 @@ import (
 	"time"
 )
 
-// Commit is one of a first-parent line.
+// Commit is a commit on a branch's first-parent history.
 type Commit struct {
 	SHA string
 	At  time.Time
 }
 
-// Prunable returns the green commits whose tags no decision needs, oldest first. They were committed and
-// tagged before a time, and are older than every needed commit and than the two newest green ones. The
-// second newest is the base of a new environment. line is newest first.
+// Prunable returns the green commits whose tags can be deleted, oldest first. They were committed and tagged before the
+// given time, and are older than every needed commit and than the two newest green ones. The second newest is kept
+// because a new environment starts from it. line is newest first.
 func Prunable(line []Commit, tags []Tag, needed map[string]bool, before time.Time) (commits []string) {
 	shas := make([]string, len(line))
 	for i, c := range line {
 		shas[i] = c.SHA
 	}
-	isGreen, recent, kept := Count(tags, shas).Green, TaggedSince(tags, before), 0
+	isGreen := Count(tags, shas).Green
+	recent := TaggedSince(tags, before)
+	kept := 0
 	for _, c := range line {
 		switch {
 		case needed[c.SHA] || kept < 2:

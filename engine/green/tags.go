@@ -32,9 +32,8 @@ type TagDue struct {
 	Message string // full annotation: subject, blank line, JSON, final LF
 }
 
-// Due says which tag the verdict asks for, nil when none: a green one for a commit
-// without tags that passes, a revoked one for a green commit that fails. A revoked
-// tag, even alone, is final.
+// Due returns the tag that a verdict calls for, or nil: a green one for an untagged commit that passes, or a revoked
+// one for a green commit that fails. A revoked tag is final.
 func Due(g project.Green, commit, branch string, tags []Tag, v Verdict, at time.Time) *TagDue {
 	var isGreen, isRevoked bool
 	for _, t := range tags {
@@ -116,11 +115,10 @@ func revokedMessage(commit, branch string, v Verdict, at time.Time) string {
 	}{1, "revoked", commit, branch, stamp(at), v.Phase, recordOf(run)})
 }
 
-// stamp is UTC to the second.
+// stamp formats a time as UTC, to the second.
 func stamp(at time.Time) string { return at.UTC().Format("2006-01-02T15:04:05Z") }
 
-// oneLine keeps a check's name, which is text of others, from adding lines to a
-// subject.
+// oneLine collapses whitespace, so that a check's name cannot add lines to a tag's subject.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 func annotation(subject string, body any) string {
@@ -167,7 +165,7 @@ func (p orderedPhases) MarshalJSON() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// Counting is which commits are green by their tags.
+// Counting says which commits are green or revoked according to their tags.
 type Counting struct {
 	Green    map[string]bool
 	Revoked  map[string]bool
@@ -176,11 +174,9 @@ type Counting struct {
 
 var tagPattern = regexp.MustCompile(`^ci/(green|revoked)/([0-9a-f]{40})$`)
 
-// Count applies the rule that a commit is green when ci/green/<sha> exists and
-// peels to exactly that commit, ci/revoked/<sha> does not exist, and the commit
-// is on firstParent, the branch's first-parent line. A revoked tag counts by its
-// name alone, since doubt revokes. A green tag that peels to another commit is a
-// problem, reported once.
+// Count reads the tags. A commit is green if ci/green/<sha> points to it, ci/revoked/<sha> does not exist, and it is in
+// firstParent, the branch's first-parent history. To be safe, a revoked tag counts wherever it points. A tag that
+// points to another commit than it names is reported in Problems.
 func Count(tags []Tag, firstParent []string) Counting {
 	onLine := make(map[string]bool, len(firstParent))
 	for _, sha := range firstParent {

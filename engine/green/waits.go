@@ -6,8 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Waits is what keeps a commit from being green, for people. All are empty for
-// one that passes.
+// Waits lists what keeps a commit from being green, for messages. All fields are empty if it passes.
 type Waits struct {
 	Failed  []string // required checks that failed
 	Running []string // required checks that have not ended
@@ -15,7 +14,7 @@ type Waits struct {
 	Others  []string // checks that no required pattern matches
 }
 
-// WaitsFor reads the runs of one commit as Judge does.
+// WaitsFor says which checks a commit waits for. It counts the same runs as Judge.
 func WaitsFor(g project.Green, runs []CheckRun) Waits {
 	var w Waits
 	latest := latestByName(runs)

@@ -1,5 +1,8 @@
 // Package reconcile decides what a comment does, which job runs next, and what state a merge is
 // shown in. The server, CI jobs and the poller read the facts in their own ways, and all decide here.
+//
+// A gate is a point where a run waits for an approval. Its op names the pull request or the commit that it belongs to,
+// and its line is the `chant approve` command for its plan. A green commit has passed its required checks.
 package reconcile
 
 import (
@@ -73,7 +76,8 @@ type Gate struct {
 
 	// Since is when the plan was first shown, or zero if that is unknown.
 	Since time.Time
-	// Unenforced and Signed close the gate to comments.
+	// Unenforced reports a setting that this version cannot enforce, and Signed that approvals must be signed. In either
+	// case a comment cannot approve.
 	Unenforced, Signed bool
 	// ByRoot reports that the environment's roots advance separately.
 	ByRoot bool
@@ -86,8 +90,8 @@ type Approval struct {
 	Written time.Time
 }
 
-// Pick returns the index of the gate that an approval is for. With a refusal, that is the gate
-// whose line the reply offers, or -1.
+// Pick returns the index of the gate that an approval is for. With a refusal, it is the gate whose approve line the
+// reply should offer, or -1.
 func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 	own := p.isOwn(a.Op)
 	if own && p.Closed {
@@ -102,7 +106,12 @@ func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 		refusal Refusal
 		passes  func(g Gate) bool
 	}{
-		{NothingWaits, func(g Gate) bool { return p.Names(a.Line, g.Line) || g.ByRoot && samePlanOfOtherCommit(a.Line, g.Line) }},
+		{NothingWaits, func(g Gate) bool {
+			if p.Names(a.Line, g.Line) {
+				return true
+			}
+			return g.ByRoot && samePlanOfOtherCommit(a.Line, g.Line)
+		}},
 		{NoDigest, func(Gate) bool { return !a.Digest.IsZero() }},
 		{UnknownPlan, func(g Gate) bool { return digest.Same(g.Digest, a.Digest) }},
 		{OtherSources, func(g Gate) bool { return a.Sources == "" || g.Sources == "" || a.Sources == g.Sources }},
@@ -137,25 +146,38 @@ func (p Pull) isOwn(op string) bool {
 // Names reports whether a command is addressed to a gate. After its merge, a pull request's op
 // also names the green commits of the same project.
 func (p Pull) Names(command, gate report.Line) bool {
+	if command.Op == "" {
+		return true
+	}
 	afterMerge := p.Merged && p.isOwn(command.Op) && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
-	return command.Op == "" || command.Gate == gate.Gate && (command.Op == gate.Op || afterMerge)
+	namesOp := command.Op == gate.Op || afterMerge
+	return command.Gate == gate.Gate && namesOp
 }
 
-// samePlanOfOtherCommit lets a copied line outlive unrelated merges, each of which asks again under its own op.
+// samePlanOfOtherCommit reports whether a command names the same plan at the same gate of another green commit. Each
+// unrelated merge asks again under a new op, and a copied approve line should still work then.
 func samePlanOfOtherCommit(command, gate report.Line) bool {
 	green := strings.HasPrefix(command.Op, "green-") && strings.HasPrefix(gate.Op, "green-")
-	return green && command.Gate == gate.Gate && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op) && project.DriftOf(gate.Gate) == 0 &&
-		command.Sources != "" && command.Sources == gate.Sources && digest.Same(command.Digest, gate.Digest)
+	sameGate := command.Gate == gate.Gate && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
+	if !green || !sameGate || project.DriftOf(gate.Gate) != 0 {
+		return false
+	}
+	return command.Sources != "" && command.Sources == gate.Sources && digest.Same(command.Digest, gate.Digest)
 }
 
-// Revokes is Names for a revocation. That of a merged pull request also reaches the rounds that follow its gate.
+// Revokes is Names for a revocation. Revoking a merged pull request also reaches the gates of the further rounds of its
+// apply.
 func (p Pull) Revokes(command, gate report.Line) bool {
-	return p.Names(command, gate) || p.isOwn(command.Op) && p.Names(command, report.Line{Op: gate.Op, Gate: project.BaseGate(gate.Gate)})
+	if p.Names(command, gate) {
+		return true
+	}
+	return p.isOwn(command.Op) && p.Names(command, report.Line{Op: gate.Op, Gate: project.BaseGate(gate.Gate)})
 }
 
 // follows reports whether the approval was written after its plan was shown. An older one may be
 // meant for another commit with the same digest, unless its op names the commit.
 func (a Approval) follows(g Gate) bool {
 	_, _, ofPull := project.PullOf(g.Op)
-	return a.Op == g.Op && !ofPull || !a.Written.Before(g.Since.Truncate(time.Second))
+	namesCommit := a.Op == g.Op && !ofPull
+	return namesCommit || !a.Written.Before(g.Since.Truncate(time.Second))
 }

@@ -9,20 +9,24 @@ import (
 // Edit is a file before and after a merge, and at a later commit. A missing file is empty.
 type Edit struct{ Before, After, Later string }
 
-// Remains reports whether the later file has any part of the edit. In doubt, it has.
+// Remains reports whether the later file still has any part of the edit. In doubt it reports true.
 func (e Edit) Remains() bool {
 	if e.Later == e.After || e.Later == e.Before {
 		return e.Later == e.After
 	}
-	added, removed := extraLines(e.After, e.Before), extraLines(e.Before, e.After)
-	gained, lost := extraLines(e.Later, e.Before), extraLines(e.Before, e.Later)
+	added := extraLines(e.After, e.Before)
+	removed := extraLines(e.Before, e.After)
+	gained := extraLines(e.Later, e.Before)
+	lost := extraLines(e.Before, e.Later)
 	const maxComparisons = 1_000_000
 	if n := len(added) + len(removed); n == 0 || n*(len(added)+len(gained)+len(lost)) > maxComparisons {
 		return true
 	}
-	old, later := wordSet(e.Before), wordSet(e.Later)
+	old := wordSet(e.Before)
+	later := wordSet(e.Later)
+	isNewWord := func(w string) bool { return !old[w] && later[w] }
 	for _, line := range added {
-		if slices.ContainsFunc(gained, line.within) || slices.ContainsFunc(line, func(w string) bool { return !old[w] && later[w] }) {
+		if slices.ContainsFunc(gained, line.within) || slices.ContainsFunc(line, isNewWord) {
 			return true
 		}
 	}
@@ -67,7 +71,8 @@ func extraLines(text, other string) (extra []words) {
 	for line := range strings.Lines(text) {
 		w := wordsOf(line)
 		key := strings.Join(w, " ")
-		if count[key]--; count[key] < 0 && len(w) > 0 {
+		count[key]--
+		if count[key] < 0 && len(w) > 0 {
 			extra = append(extra, w)
 		}
 	}

@@ -26,10 +26,10 @@ type Merge struct {
 	// Record is the status of the merge record, or "". RecordDue reports that one will be written.
 	Record    report.Status
 	RecordDue bool
-	// Applied reports that an apply on the ledger includes the merge, and Passed that the last
-	// one is of the merge or a later commit.
+	// Applied reports that an apply on the ledger includes the merge. Passed reports that the last apply is of the merge or
+	// a later commit.
 	Applied, Passed bool
-	// Run reports a run that includes the merge, and Starting that a newer one is due.
+	// Run reports that a run includes the merge, and Starting that a newer run is due.
 	Run, Starting bool
 }
 
