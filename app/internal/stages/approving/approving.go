@@ -1,4 +1,9 @@
-// Package approving checks approvals from the command line, and is the only writer of approvals and revocations.
+// Package approving writes users' approvals and revocations to the ledger, the git branch with chant's records. It
+// refuses an approval from the command line that could not count. Package gate decides later whether one does.
+//
+// A gate is a point where a run waits for an approval, and its op names what it belongs to: a pull request, a green
+// commit (one that has passed its checks) or a workflow. A pending record says which plan waits at a gate. An approval
+// names that plan by its digest, a hash of the changes, and by its sources, a hash of the files and settings.
 package approving
 
 import (
@@ -28,15 +33,16 @@ type HandApproval struct {
 	Site *repository.Site
 	// Declaration is read from the base branch, never from the change.
 	Declaration *project.Declaration
-	Member      string // workspace member the op belongs to
-	// Approval's digest and environment default to those of the pending record. Without one, the environment
-	// is the only one that declares the gate.
+	Member      string // the workspace project that the op belongs to
+	// Approval's digest and environment default to those of the gate's pending record. Without such a record, the
+	// environment is the only one that declares the gate.
 	Approval gate.Approval
 	// Document and Shown are what the approver was shown. Without them the approval is
 	// for the plan that the waiting gate stored, if there is one.
 	Document *changeset.Document
 	Shown    guards.Shown
-	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
+	// ReportNamed reports that the approver chose the report with --from. A report that was only found nearby is ignored if
+	// it has other sources.
 	ReportNamed bool
 	// Sign returns the armored SSH signature of a payload, given the fingerprints of the approver's
 	// listed keys. It is nil for an unsigned approval.
@@ -53,9 +59,9 @@ type HandApproved struct {
 	WithDocument bool
 	// Withheld reports that the plan is known but not stored, because it seems to show a secret.
 	Withheld bool
-	// Next offers the gate of a newer green commit that waits. It is empty if none does.
+	// Next asks to approve a newer commit, if one waits at a gate. It is otherwise empty.
 	Next string
-	// Holes are the members that read an output without a value. Members counts all members.
+	// Holes are the plan's members that read an output without a value. Members is the number of all members.
 	Holes   []string
 	Members int
 	// Approvers is how many people have approved this plan, if the gate needs Quorum of them.
@@ -68,9 +74,10 @@ type HandApproved struct {
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	var doc *changeset.Document
-	prefix, seen := project.LedgerPrefix(in.Member), -1
+	prefix := project.LedgerPrefix(in.Member)
+	seen := -1
 	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
-	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
+	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*preparedApproval, error) {
 		out = HandApproved{}
 		var err error
 		in.Approval, err = in.afterMerge(ctx, snap)
@@ -107,12 +114,14 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		}
 		doc = plan.document
 		in := in
-		in.Document, out.WithDocument = plan.document, plan.document != nil && guards.Withheld(plan.document) == ""
-		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
+		in.Document = plan.document
+		out.WithDocument = plan.document != nil && guards.Withheld(plan.document) == ""
+		planKnown := plan.document != nil || plan.waited
+		out.Withheld = planKnown && !out.WithDocument
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
 		in.inForce = in.policyInForce(ctx, snap, approval)
-		if err := allowed(ctx, st, in, approval, guards.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
+		if err := checkApprover(ctx, st, in, approval, guards.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
 			return nil, err
 		}
 		policy := in.policy(approval)
@@ -123,7 +132,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if approval, err = in.bind(ctx, snap, plan, lines); err != nil {
 			return nil, err
 		}
-		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
+		return &preparedApproval{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
 			out.Line, err = in.sign(ctx, line, rule)
 			if in.Sign != nil {
 				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, guards.VerifySignature(out.Line, in.Member)).Message
@@ -154,10 +163,11 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	a := in.Approval
 	var pending *gate.Record
 	for i, l := range lines {
-		if pending != nil && !a.Digest.IsZero() && digest.Same(pending.PlanDigest, a.Digest) && !digest.Same(l.PlanDigest, a.Digest) {
+		foundOwnPlan := pending != nil && !a.Digest.IsZero() && digest.Same(pending.PlanDigest, a.Digest)
+		if foundOwnPlan && !digest.Same(l.PlanDigest, a.Digest) {
 			continue // another environment's plan
 		}
-		if !l.IsResolution() && l.Gate == a.Gate && (a.Env == "" || l.Environment == "" || l.Environment == a.Env) {
+		if !l.IsResolution() && isAtGate(l, a.Act) {
 			pending = &lines[i]
 		}
 	}
@@ -170,8 +180,9 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	if a.Env == "" && pending != nil {
 		a.Env = pending.Environment
 	}
-	if pending == nil && a.Env == "" && project.BaseGate(a.Gate) != a.Gate &&
-		!slices.ContainsFunc(in.Declaration.Envs(""), func(e project.Env) bool { return e.Gate == a.Gate }) {
+	declaresGate := func(e project.Env) bool { return e.Gate == a.Gate }
+	envUnknown := pending == nil && a.Env == ""
+	if envUnknown && project.BaseGate(a.Gate) != a.Gate && !slices.ContainsFunc(in.Declaration.Envs(""), declaresGate) {
 		return a, repository.Refusef("no plan waits at %s %s; chant gates lists those that do", a.Op, a.Gate)
 	}
 	if a.Env == "" {
@@ -181,6 +192,12 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 		return a, repository.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
 	}
 	return a, nil
+}
+
+// isAtGate reports whether a line is for an act's gate and environment. An empty environment matches any.
+func isAtGate(l gate.Record, act gate.Act) bool {
+	inEnv := act.Env == "" || l.Environment == "" || l.Environment == act.Env
+	return l.Gate == act.Gate && inEnv
 }
 
 // offeredEnv returns the approval's environment. A hotfix gate has no pending record, so its default is the
@@ -203,13 +220,20 @@ func (in HandApproval) offeredEnv(snap *ledger.Snapshot) (string, error) {
 	return envs[0], err
 }
 
-// onlyEnv is the env that alone can have the gate, "" when none or several can. A wave gate may come
-// from a flag, so the only env has every round and wave.
+// onlyEnv returns the only environment that can have the approval's gate, or "" if none or several can. If just one is
+// declared, it has every round and wave, because a flag can name their gates.
 func (in HandApproval) onlyEnv() string {
-	name, envs := in.Approval.Gate, in.Declaration.Envs("")
+	name := in.Approval.Gate
+	envs := in.Declaration.Envs("")
 	if base := project.BaseGate(name); base == name || len(envs) > 1 {
 		envs = slices.DeleteFunc(envs, func(e project.Env) bool {
-			return e.Gate != name && (base == name || e.Gate != base && e.WaveGate != base)
+			if e.Gate == name {
+				return false
+			}
+			if base == name {
+				return true
+			}
+			return e.Gate != base && e.WaveGate != base
 		})
 	}
 	if len(envs) != 1 {
@@ -218,8 +242,8 @@ func (in HandApproval) onlyEnv() string {
 	return envs[0].Name
 }
 
-// allowed refuses an approval that could not count. The gate checks again when it is decided.
-func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval, needs []gate.Need) error {
+// checkApprover refuses an approval that could not count. The gate checks again when it is decided.
+func checkApprover(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Approval, needs []gate.Need) error {
 	for _, e := range in.Declaration.Envs(a.Env) {
 		if e.Name != a.Env {
 			continue
@@ -229,17 +253,24 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 			return repository.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
 		}
 		rule, err := reviewRule(ctx, st, in, e, a)
-		// Only the forge knows who is in a team.
-		if err != nil || in.Site.Forge == nil && (a.Agent || strings.Contains(strings.Join(e.Approvers, ""), "/")) {
+		if err != nil {
 			return err
+		}
+		hasTeam := strings.Contains(strings.Join(e.Approvers, ""), "/") // only the forge knows who is in one
+		needsForge := a.Agent || hasTeam
+		if needsForge && in.Site.Forge == nil {
+			return nil
 		}
 		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Member, a, needs)
 		if err != nil {
 			return err
-		} else if reason.Code == gate.CodeDenied || reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
+		}
+		nobodyListed := reason.Code == gate.CodeNotListed && len(reason.Names) == 0
+		if reason.Code == gate.CodeDenied || nobodyListed {
 			return repository.Refusef("not recorded: %s", reason.Message)
 		}
-		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
+		byReviewRule := reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview
+		if byReviewRule && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
 			return repository.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)
 		}
 		if reason.Code != "" {
@@ -258,7 +289,7 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 		return pending, err
 	}
 	q := recording.PullQuestion{Site: site, Policy: plan.Policy, Member: plan.Member}
-	if plan.Set != nil { // these are named even without a forge or a pull request
+	if plan.Set != nil { // unreviewed merges are listed even without a forge or a pull request
 		q.Plan = recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}
 		pending.Unreviewed, err = recording.Unreviewed(ctx, snap, q)
 		if err != nil {

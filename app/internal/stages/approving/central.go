@@ -7,13 +7,14 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// LastCentralRules returns the server's rules of an environment's last apply. Only the server knows if they still hold.
-func LastCentralRules(ctx context.Context, site *repository.Site, member, env string) ([]project.CentralRule, error) {
+// LastCentralRules returns the central rules under which an environment last applied. Only the server knows whether
+// they still hold.
+func LastCentralRules(ctx context.Context, site *repository.Site, projectName, env string) ([]project.CentralRule, error) {
 	snap, err := site.Ledger.Offline(ctx)
 	if err != nil {
 		return nil, err
 	}
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env)
 	if records.Applied == nil {
 		return nil, err
 	}

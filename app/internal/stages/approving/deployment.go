@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// deploymentRule excludes the authors that the last run found at the gate of a release, a fan-out, a run or an Op.
+// deploymentRule returns the review rule at the gate of a release, a fan-out, a manual run or an Op. It excludes the
+// authors that the last run stored there.
 func (in HandApproval) deploymentRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil || !in.policy(a).ReviewRules {

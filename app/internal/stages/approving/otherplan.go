@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// refuseOtherPlan refuses if a plan waits at the approval's gate of one of the commits, which are
-// newest first. An applied commit has overtaken the older ones.
+// refuseOtherPlan returns a refusal if a plan waits at the approval's gate of one of the commits, which are newest
+// first. It stops at an applied commit, because older gates no longer matter.
 func (in HandApproval) refuseOtherPlan(snap *ledger.Snapshot, env string, commits []git.Commit) error {
 	prefix := project.LedgerPrefix(in.Member)
 	for _, c := range commits {

@@ -34,7 +34,9 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		return "", err
 	}
 	// A drift correction is at the applied commit, and a newer commit ends it only by being applied.
-	drift, newest, done := project.DriftOf(a.Gate) > 0, a, false
+	drift := project.DriftOf(a.Gate) > 0
+	newest := a
+	done := false
 	for _, c := range slices.Backward(since) {
 		op := project.OpGreen(c.SHA, in.Member)
 		lines, err := guards.GateLines(snap, prefix, op)
@@ -44,8 +46,10 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		if env.Attempted() == c.SHA || slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Environment == a.Env }) {
 			newest.Op = op
 		}
-		if env.IsApplied(c.SHA) && (!drift || op != a.Op) {
-			done, newest.Op = true, ""
+		correctsThisCommit := drift && op == a.Op
+		if env.IsApplied(c.SHA) && !correctsThisCommit {
+			done = true
+			newest.Op = ""
 		}
 	}
 	switch {

@@ -33,10 +33,11 @@ type manualPlan struct {
 	waited   bool // a plan with the digest has waited at the gate
 }
 
-// plan takes the plan from the approver's report, or else from the gate that waits.
+// plan finds the plan that an approval is for: in the approver's report, or else among those stored for the gate.
 func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPlan, err error) {
 	p.approval = a
-	prefix, origin := project.LedgerPrefix(in.Member), planning.OriginOf(in.Shown)
+	prefix := project.LedgerPrefix(in.Member)
+	origin := planning.OriginOf(in.Shown)
 	waiting, err := guards.WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
 	if err != nil {
 		return p, err
@@ -49,11 +50,17 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 			return p, in.withCurrentLine(snap, a, err)
 		}
 	}
-	same := (a.Sources == "" || shown.Has(a.Sources)) && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
-		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w guards.WaitingPlan) bool { return shown.Has(w.Sources) }))
-	switch reported := in.Document != nil && in.Document.Verify() && guards.BindsDocument(in.Document, a.Digest); {
+	sameSources := a.Sources == "" || shown.Has(a.Sources)
+	sameCommits := cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base
+	same := sameSources && sameCommits
+	if same && p.waited {
+		same = slices.ContainsFunc(waiting, func(w guards.WaitingPlan) bool { return shown.Has(w.Sources) })
+	}
+	reported := in.Document != nil && in.Document.Verify() && guards.BindsDocument(in.Document, a.Digest)
+	switch {
 	case reported && same:
-		p.approval, p.document = in.Shown.Bind(a), in.Document
+		p.approval = in.Shown.Bind(a)
+		p.document = in.Document
 		p.files, p.approval.Sources, err = guards.ApprovalFiles(prefix, in.Document, in.Shown)
 	case reported && in.ReportNamed:
 		err = repository.Refusef("the report that --from names has this digest but other sources than the plan at %s %s", a.Op, a.Gate)
@@ -63,7 +70,7 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 	return p, in.withCurrentLine(snap, a, err)
 }
 
-// withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
+// withCurrentLine adds to a refusal the `chant approve` command for the plan that now waits at the approval's op.
 func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, err error) error {
 	refusal, ok := errors.AsType[*repository.Refusal](err)
 	if !ok {
@@ -79,19 +86,21 @@ func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, e
 	return repository.Refusef("%s. %s", refusal.Message, guards.OfferText(snap, project.LedgerPrefix(in.Member), a.Env, line))
 }
 
-// bind refuses an approval that could not count for lack of a plan. For a pull request, the
-// planned commits are enough, because the record job plans again.
+// bind ties an approval to its plan, and refuses it if no such plan is known. For a pull request, the planned commits
+// are enough, because recording the merge plans them again.
 func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manualPlan, lines []gate.Record) (gate.Approval, error) {
 	a := p.approval
 	number, _, ofPull := project.PullOf(a.Op)
 	ofGreen := strings.HasPrefix(a.Op, "green-")
-	if a.Agent || !ofPull && !ofGreen {
+	ofChange := ofPull || ofGreen
+	if a.Agent || !ofChange {
 		return a, nil
 	}
 	if !slices.ContainsFunc(in.Declaration.Envs(a.Env), func(e project.Env) bool { return e.Name == a.Env }) {
 		return a, repository.Refusef("%s declares no environment %s; correct --env", in.Declaration.File, a.Env)
 	}
-	if len(p.files) > 0 || p.waited && project.IsHotfixGate(a.Gate) {
+	offeredHotfix := p.waited && project.IsHotfixGate(a.Gate)
+	if len(p.files) > 0 || offeredHotfix {
 		return a, nil
 	}
 	d := gate.Evaluate(lines, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
@@ -110,7 +119,8 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
 	site := in.Site
-	if (a.Base == "" || a.Sources == "") && site.Forge != nil {
+	incomplete := a.Base == "" || a.Sources == ""
+	if incomplete && site.Forge != nil {
 		shown, err := shownInNote(ctx, site, number, a.Env, in.Member)
 		if err == nil && len(shown) > 0 {
 			a, err = fromNote(a, shown[len(shown)-1])
@@ -132,7 +142,7 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	if a.Base != "" {
 		return a, nil
 	}
-	// The earliest base that the plan can have had, so that no later commit passes as reviewed.
+	// Assume the oldest base that the plan can have had, so that no later commit passes as reviewed.
 	tip, err := in.tipOf(ctx, a.Env)
 	if err == nil {
 		a.Base, err = site.Clone.MergeBase(ctx, tip, a.Head)
@@ -148,21 +158,23 @@ func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
 	switch {
 	case !digest.Same(shown.Digest, a.Digest) || cmp.Or(a.Head, shown.Head) != shown.Head || cmp.Or(a.Base, shown.Base) != shown.Base:
 	case a.Sources == "" || shown.Sources == "" || a.Sources == shown.Sources:
-		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
+		a.Head = shown.Head
+		a.Base = shown.Base
+		a.Sources = cmp.Or(a.Sources, shown.Sources)
 	case a.Head == "":
 		return a, repository.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it with the line in the note")
 	}
 	return a, nil
 }
 
-// shownInNote reads the plans that chant's note has shown. The reader may be another account than
-// the note's author, so the note must be the only one by a bot or by someone with write permission.
-func shownInNote(ctx context.Context, s *repository.Site, number int, env, member string) ([]note.ShownPlan, error) {
+// shownInNote returns the plans that chant's comment on a pull request has shown. The caller may not know chant's
+// account, so it trusts the comment only if it is the only such one by a bot or a user with write permission.
+func shownInNote(ctx context.Context, s *repository.Site, number int, env, projectName string) ([]note.ShownPlan, error) {
 	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
 	if err != nil {
 		return nil, err
 	}
-	return recording.ShownAmong(ctx, s, comments, env, member)
+	return recording.ShownAmong(ctx, s, comments, env, projectName)
 }
 
 // tipOf is the tip of the branch that an environment applies.
@@ -222,7 +234,8 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	for _, c := range since {
 		for _, w := range waiting {
 			if w.Env == env && w.Op == project.OpGreen(c.SHA, in.Member) {
-				ops, sources = lists.Union(ops, []string{w.Op}), lists.Union(sources, []string{w.Sources})
+				ops = lists.Union(ops, []string{w.Op})
+				sources = lists.Union(sources, []string{w.Sources})
 			}
 		}
 	}
@@ -235,7 +248,10 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	case len(ops) > 1 && len(sources) > 1:
 		return a, repository.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
 	}
-	a.Op, a.Env, a.Head, a.Base = ops[0], env, "", ""
+	a.Op = ops[0]
+	a.Env = env
+	a.Head = ""
+	a.Base = ""
 	return a, nil
 }
 
@@ -250,8 +266,8 @@ func (in HandApproval) earliestMerge(ctx context.Context) time.Time {
 	return head.CommitterTime.Add(-margin)
 }
 
-// commitsSinceMerge lists the branch from its tip down to a pull request's merge. It is empty
-// if the pull request is not known to be merged. It reads no record of a commit from before after.
+// commitsSinceMerge lists the branch from its tip down to a pull request's merge. It is empty if the pull request is
+// not known to be merged. Commits older than after are skipped, to save reads.
 func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snapshot, env string, number int, after time.Time) ([]git.Commit, error) {
 	tip, err := in.tipOf(ctx, env)
 	if errors.Is(err, repository.ErrGone) || env == "" {
@@ -276,7 +292,8 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 			continue
 		}
 		m, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), env, c.SHA)
-		if err != nil || c.SHA == change.MergeCommit || m != nil && m.PR != nil && *m.PR == number {
+		recordedForPull := m != nil && m.PR != nil && *m.PR == number
+		if err != nil || c.SHA == change.MergeCommit || recordedForPull {
 			return line[:i+1], err
 		}
 	}

@@ -17,37 +17,40 @@ import (
 // OpsToRevoke lists the ops that a revocation on the command line applies to. For a merged pull request,
 // they include its green commits. A gate or environment that looks mistyped is refused, because the
 // approval would silently stay valid.
-func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration, member string, act gate.Act) ([]string, error) {
+func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration, projectName string, act gate.Act) ([]string, error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	greens, err := HandApproval{Site: s, Declaration: d, Member: member}.greenOpsOf(ctx, snap, act)
+	greens, err := HandApproval{Site: s, Declaration: d, Member: projectName}.greenOpsOf(ctx, snap, act)
 	if err != nil {
 		return nil, err
 	}
 	var used, others []string
 	for _, op := range append([]string{act.Op}, greens...) {
-		lines, err := guards.GateLines(snap, project.LedgerPrefix(member), op)
+		lines, err := guards.GateLines(snap, project.LedgerPrefix(projectName), op)
 		if err != nil {
 			return nil, err
 		}
 		for _, l := range lines {
-			if l.Gate == act.Gate && (act.Env == "" || l.Environment == "" || l.Environment == act.Env) {
+			if isAtGate(l, act) {
 				used = lists.Union(used, []string{op})
 			} else if l.IsResolution() {
 				others = lists.Union(others, []string{op + " " + l.Gate + " in " + l.Environment})
 			}
 		}
 	}
-	declared := slices.ContainsFunc(d.Envs(act.Env), func(e project.Env) bool { return e.Gate == act.Gate && (act.Env == "" || e.Name == act.Env) })
+	declared := slices.ContainsFunc(d.Envs(act.Env), func(e project.Env) bool {
+		inEnv := act.Env == "" || e.Name == act.Env
+		return e.Gate == act.Gate && inEnv
+	})
 	if len(used) == 0 && len(others) > 0 && !declared {
 		return nil, repository.Refusef("nothing was revoked: %s has no approval at %s; check the gate and --env. There are approvals at %s", act.Op, act.Gate, strings.Join(others, ", "))
 	}
 	return lists.Union([]string{act.Op}, used), nil
 }
 
-// greenOpsOf lists the commits from a pull request's merge up to the one that applied it.
+// greenOpsOf returns the ops of the commits from a pull request's merge up to the one that applied it.
 func (in HandApproval) greenOpsOf(ctx context.Context, snap *ledger.Snapshot, act gate.Act) ([]string, error) {
 	number, _, ofPull := project.PullOf(act.Op)
 	prefix := project.LedgerPrefix(in.Member)

@@ -39,7 +39,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	return nil, nil
 }
 
-// repairRule excludes the person who asked for a replacement.
+// repairRule returns the review rule that excludes the user who asked to replace a resource.
 func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil || !in.policy(a).ReviewRules {
@@ -115,7 +115,8 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if err != nil {
 		return nil, err
 	}
-	own, target := *st, line[at].SHA
+	own := *st
+	target := line[at].SHA
 	own.DefaultEnv = env.Name
 	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
 		target = records.Attempted()

@@ -58,7 +58,7 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 		site.Forge = c.forge
 		in := HandApproval{Site: site, Declaration: c.declared}
 		approval := gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}, Digest: plan}
-		err := allowed(t.Context(), &stage.Stage{}, in, approval, nil)
+		err := checkApprover(t.Context(), &stage.Stage{}, in, approval, nil)
 		_, refused := errors.AsType[*repository.Refusal](err)
 		if refused != (c.want != "") || err != nil && (!refused || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s, review rule %v, forge %v: %v, want %q", c.op, c.declared.ReviewRules, c.forge != nil, err, c.want)
@@ -82,7 +82,7 @@ func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
 		"pr-apply": true, "pr-apply-round-2": true, "release-wave-2": true, "go-live-round-3": true, "seen": false,
 	} {
 		in := HandApproval{Site: &repository.Site{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
-		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}}, nil)
+		err := checkApprover(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}}, nil)
 		if _, refused := errors.AsType[*repository.Refusal](err); refused != closed || err != nil && !refused {
 			t.Errorf("%s: %v; want refused %v", name, err, closed)
 		}

@@ -24,29 +24,32 @@ func (in HandApproval) policy(a gate.Approval) guards.Policy {
 	return guards.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
 }
 
-// policyInForce adds the earlier rules that still hold. If the clone cannot read them, the gate still checks them.
+// policyInForce tightens the policy with the earlier settings that still hold. It ignores a failure to read them,
+// because the gate checks them again.
 func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *guards.Policy {
 	p, _ := guards.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
 	return &p
 }
 
-// checkSignable refuses to sign values that came from the ledger, because signatures exist to
-// distrust its writers. The op of a green commit fixes the repository's files.
+// checkSignable refuses to sign a digest or sources that were filled in from the ledger, because signatures exist to
+// distrust its writers. The gate of a green commit needs no sources: its op already names the code.
 func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) error {
 	a := p.approval
 	_, _, ofPull := project.PullOf(a.Op)
 	named := in.Approval.Sources != "" || len(p.files) > 0
+	deploymentWithPlan := !project.OfChange(a.Op) && a.Sources != ""
+	needsSources := ofPull || project.RepairOf(a.Op) > 0 || deploymentWithPlan
 	switch {
 	case !rule.Signed() || a.Agent:
 	case in.Approval.Digest.IsZero():
 		return repository.Refusef("a signed approval names its plan; add --plan with the digest that you reviewed")
-	case !named && (ofPull || project.RepairOf(a.Op) > 0 || !project.OfChange(a.Op) && a.Sources != ""):
+	case needsSources && !named:
 		return repository.Refusef("a signed approval names its sources; use the line that the plan printed, which has --sources, or name the plan's report with --from")
 	}
 	return nil
 }
 
-// sign signs an approval if that was asked for, and refuses one that does not meet the rule.
+// sign signs an approval if that was asked for, and refuses one that does not meet the gate's identity requirements.
 func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.ApprovalRule) (gate.Record, error) {
 	key := ""
 	if in.Sign != nil {

@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// entry is a checked approval that is about to be written.
-type entry struct {
+// preparedApproval is a checked approval that is about to be written.
+type preparedApproval struct {
 	approval gate.Approval
 	lines    []gate.Record // of its op
 	files    []ledger.File // the plan that it approves
@@ -29,7 +29,7 @@ type entry struct {
 
 // write appends the approval that prepare returns, if any. prepare runs again if the ledger moves.
 // fetched says that the caller has just fetched the ledger.
-func write(ctx context.Context, st *stage.Stage, client *repository.Client, member string, fetched bool, prepare func(*ledger.Snapshot) (*entry, error)) (ledger.Written, error) {
+func write(ctx context.Context, st *stage.Stage, client *repository.Client, projectName string, fetched bool, prepare func(*ledger.Snapshot) (*preparedApproval, error)) (ledger.Written, error) {
 	defer repository.SetSnapshot(client, nil)
 	update := client.Ledger.Update
 	if fetched {
@@ -50,18 +50,21 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 		case e.finish != nil:
 			line, err = e.finish(line)
 		default:
-			line = repository.Confirm(client, member, line)
+			line = repository.Confirm(client, projectName, line)
 		}
 		if err != nil {
 			return nil, err
 		}
-		return append(e.files, ledger.File{Path: gate.Path(project.LedgerPrefix(member), line.Op), Content: line.Line(), Append: true}), nil
+		return append(e.files, ledger.File{Path: gate.Path(project.LedgerPrefix(projectName), line.Op), Content: line.Line(), Append: true}), nil
 	})
 }
 
-// checkReason refuses a hotfix without one.
+// checkReason refuses the approval of a hotfix that gives no reason.
 func checkReason(a gate.Approval) error {
-	if reason := strings.TrimSpace(a.Note); project.IsHotfixGate(a.Gate) && a.Waives == "" && (reason == "" || reason == report.ReasonPlaceholder) {
+	if !project.IsHotfixGate(a.Gate) || a.Waives != "" {
+		return nil
+	}
+	if reason := strings.TrimSpace(a.Note); reason == "" || reason == report.ReasonPlaceholder {
 		return ErrNoReason
 	}
 	return nil
@@ -112,29 +115,32 @@ func (e *RevokedError) Error() string { return e.Op + " " + e.Gate + " was revok
 // *repository.Refusal if the digest alone does not identify the plan.
 func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, in ForgeApproval) error {
 	prefix := project.LedgerPrefix(in.Member)
-	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*entry, error) {
+	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*preparedApproval, error) {
 		lines, err := guards.GateLines(snap, prefix, in.Op)
-		if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
-			return l.IsResolution() && l.Origin == in.Origin && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
-		}) {
+		isThisAct := func(l gate.Record) bool {
+			sameComment := l.IsResolution() && l.Origin == in.Origin && l.URL == in.URL
+			sameSubject := l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
+			return sameComment && sameSubject
+		}
+		if err != nil || slices.ContainsFunc(lines, isThisAct) {
 			return nil, err
 		}
 		if err := in.checkRevocations(snap, lines); err != nil {
 			return nil, err
 		}
-		e := &entry{approval: in.Shown.Bind(in.Approval), lines: lines}
+		e := &preparedApproval{approval: in.Shown.Bind(in.Approval), lines: lines}
 		if in.Document != nil {
 			e.files, e.approval.Sources, err = guards.ApprovalFiles(prefix, in.Document, in.Shown)
 			return e, err
 		}
-		// An apply job has stored its own plan, and a plan job cannot.
+		// The plan was made in CI. An apply job stores its plan on the ledger, but a plan job cannot.
 		_, sources, err := guards.WaitingFor(snap, prefix, in.Approval)
 		e.approval.Sources = cmp.Or(sources, in.ShownSources)
 		return e, err
 	}))
 }
 
-// Revocation voids the approvals at a gate of the project with a ledger prefix.
+// Revocation voids the approvals at a gate. Prefix is the workspace project's directory on the ledger.
 type Revocation struct {
 	gate.Act
 
