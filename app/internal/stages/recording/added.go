@@ -17,17 +17,17 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// sinceAdded lists the first commits to record of an environment that was added to a branch in use, oldest first.
-// They start with the commit that added it, or with what an environment that it may replace has left unapplied.
-// For any other environment, it returns none.
+// sinceAdded lists the first commits to record for an environment that was added to a branch already in use, oldest
+// first. They start with the commit that added it, or with the first that a removed environment, which it may replace,
+// left unapplied. For any other environment it returns none.
 func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) ([]git.Commit, error) {
 	count, before, err := in.lastWithout(ctx, guards.PolicyOf(b.Declaration, env), line)
 	if err != nil || before == nil {
 		return nil, err
 	}
 	inUse := false
-	for _, member := range repository.MembersOf(b) {
-		bases, err := in.basesAt(snap, project.LedgerPrefix(member), before, line)
+	for _, projectName := range repository.MembersOf(b) {
+		bases, err := in.basesAt(snap, project.LedgerPrefix(projectName), before, line)
 		if err != nil {
 			return nil, err
 		}
@@ -105,8 +105,8 @@ func hasEnv(d *project.Declaration, branch, name string) bool {
 	return slices.ContainsFunc(d.EnvsOf(branch, name), func(e project.Env) bool { return e.Name == name })
 }
 
-// recordingOrder puts the environments last that the commits to record may add, because acceptsAdded reads
-// the records of the others.
+// recordingOrder groups the environments in the order in which to record them. New ones come last, because acceptsAdded
+// reads the records of the others.
 func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, envs []project.Env) ([][]project.Env, error) {
 	if len(envs) < 2 {
 		return [][]project.Env{envs}, nil
@@ -144,8 +144,8 @@ func FirstToRecord(ctx context.Context, in RecordInput, b repository.Bound, due 
 	return names, err
 }
 
-// acceptsAdded reports whether the rules of a base stop holding in an environment that its merge adds. The pull
-// request had no plan for that one, so the approvals of its rules in all the others count.
+// acceptsAdded reports whether a merge that adds an environment may give it other approval settings than the base had.
+// The pull request had no plan for the new environment, so the change must have been approved in all the others.
 func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, merged project.RuleSet) (accepted bool, _ error) {
 	if base.Declaration == nil || merged.Env == nil {
 		return false, nil
@@ -167,11 +167,11 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 	return accepted, nil
 }
 
-// underFormerName returns the draft of a commit from before the environment was declared, if the commit has
-// environments that are gone since. It cannot be planned, because its roots may name those. So it has the changes
-// that they have recorded and not applied, without their approvals. Otherwise found is false.
-func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, member string) (draft draftRecord, found bool, _ error) {
-	prefix := project.LedgerPrefix(member)
+// underFormerName drafts the record of a commit that is older than the environment, and whose own environments have
+// since been renamed or removed. Such a commit cannot be planned, because its roots may name those. So the draft has
+// the changes that they recorded and did not apply, without their approvals. For other commits, found is false.
+func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, projectName string) (draft draftRecord, found bool, _ error) {
+	prefix := project.LedgerPrefix(projectName)
 	snap, err := r.in.Site.Snapshot(ctx)
 	if err != nil || guards.Declares(d, r.policy) {
 		return draft, false, err
@@ -194,11 +194,11 @@ func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *
 			}
 		}
 		if m == nil || rootstate.Concerns(*m, "", nil) == rootstate.Possible {
-			return notPlannedDraft(member, "environment "+name+" was renamed or deleted before it had planned this merge"), true, nil
+			return notPlannedDraft(projectName, "environment "+name+" was renamed or deleted before it had planned this merge"), true, nil
 		}
 		changed = lists.Union(changed, m.Changed)
 	}
-	draft = draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}}
+	draft = draftRecord{projectName: projectName, plan: StoredPlan{Status: string(report.Nothing)}}
 	if len(changed) > 0 {
 		draft.plan = StoredPlan{Status: string(report.Planned), Shown: guards.Shown{Origin: &guards.Origin{Changed: changed}}}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// authorsBelow returns the authors of an unapproved merge under the question's plan. Its unknown
-// addresses must not block the pull request that maps them.
+// authorsBelow returns the authors of an unapproved merge that the plan includes. If the pull request only maps email
+// addresses to users, the unknown addresses are left out, so that they cannot block it.
 func (q PullQuestion) authorsBelow(ctx context.Context, m record.Merge) ([]string, error) {
 	authors, err := repository.ResolveAuthors(ctx, q.Site, m)
 	if applygates.OnlyMapsAuthors(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
@@ -22,7 +22,7 @@ func (q PullQuestion) authorsBelow(ctx context.Context, m record.Merge) ([]strin
 }
 
 // unknownAuthors returns the addresses without an account in the merges that need an approver.
-func (b below) unknownAuthors() (addresses []string) {
+func (b includedMerges) unknownAuthors() (addresses []string) {
 	for _, m := range slices.Concat(b.unapproved, b.unreviewed) {
 		addresses = lists.Union(addresses, m.Unknown())
 	}

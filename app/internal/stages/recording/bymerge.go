@@ -13,28 +13,33 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// approveByMerge writes an approval of the plan that the note showed, in an environment that needs no person.
-// No host puts another plan into that note between the merge and its record.
+// approveByMerge writes the approval that merging implies in an environment that needs no approver. It is for the plan
+// that the pull request's note showed last, which no host replaces between the merge and its record.
 func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
-	site, env := r.in.Site, r.policy.Env
-	if !r.merged || !env.MergeApproves || d.plan.Document == nil || len(d.plan.Document.Members) == 0 {
+	site := r.in.Site
+	env := r.policy.Env
+	if !r.merged || !env.MergeApproves {
+		return nil
+	}
+	if d.plan.Document == nil || len(d.plan.Document.Members) == 0 {
 		return nil
 	}
 	comments, err := site.Forge.RecentComments(ctx, site.Repo, r.change.Number)
 	if err != nil {
 		return err
 	}
-	all, err := ShownAmong(ctx, site, comments, env.Name, d.member)
+	all, err := ShownAmong(ctx, site, comments, env.Name, d.projectName)
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	shown, q := all[len(all)-1], r.question(d)
-	stored, _, err := r.in.Plans.PullPlan(ctx, site.Repo, r.change.Number, shown.Head, env.Name, d.member)
+	shown := all[len(all)-1]
+	q := r.question(d)
+	stored, _, err := r.in.Plans.PullPlan(ctx, site.Repo, r.change.Number, shown.Head, env.Name, d.projectName)
 	if err != nil {
 		return err
 	}
 	a := gate.Approval{
-		Act:    gate.Act{Op: project.OpPull(r.change.Number, d.member), Gate: env.Gate, Env: env.Name, By: gate.Nobody, Origin: gate.OriginMerge},
+		Act:    gate.Act{Op: project.OpPull(r.change.Number, d.projectName), Gate: env.Gate, Env: env.Name, By: gate.Nobody, Origin: gate.OriginMerge},
 		Digest: shown.Digest, Sources: shown.Sources, Head: shown.Head, Base: shown.Base,
 	}
 	defer repository.SetSnapshot(site, nil)
@@ -43,9 +48,15 @@ func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
 		v, err := evaluatePull(ctx, r.Stage, snap, q)
 		lines := v.facts.Lines
 		written := slices.ContainsFunc(lines, func(l gate.Record) bool { return l.ByMerge() && l.Environment == env.Name })
-		if err := errors.Join(readErr, err); err != nil || earlier != nil || written || v.Open && len(v.uncovered) == 0 ||
-			gate.RevokedSince(lines, a.Op, a.Gate, a.Env, r.change.MergedAt) != nil {
+		if err := errors.Join(readErr, err); err != nil {
 			return nil, err
+		}
+		fullyApproved := v.Open && len(v.uncovered) == 0
+		if earlier != nil || written || fullyApproved {
+			return nil, nil
+		}
+		if gate.RevokedSince(lines, a.Op, a.Gate, a.Env, r.change.MergedAt) != nil {
+			return nil, nil
 		}
 		if stored.Document != nil && digest.Same(stored.Document.Digest, a.Digest) && stored.Shown.Hash() == a.Sources {
 			if files, _, err = guards.ApprovalFiles(q.prefix(), stored.Document, stored.Shown); err != nil {

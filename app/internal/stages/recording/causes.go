@@ -17,7 +17,7 @@ type DiffLinks struct {
 	repo string
 }
 
-// ChangedFiles says which files make a source differ. It is empty without files.
+// ChangedFiles describes the files that keep an approval from covering a member. It is zero without files.
 func ChangedFiles(files []string, where, from, to string) record.Uncovered {
 	const most = 5
 	if len(files) == 0 {
@@ -30,7 +30,7 @@ func ChangedFiles(files []string, where, from, to string) record.Uncovered {
 	return record.Uncovered{Reason: names + " changed " + where, From: from, To: to}
 }
 
-// WithCause puts a reason before its cause and redacts the result.
+// WithCause joins a reason and its cause into one message, with secrets redacted.
 func WithCause(reason string, cause record.Uncovered) record.Uncovered {
 	if cause.Reason != "" {
 		reason += "; " + cause.Reason
@@ -51,7 +51,8 @@ func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
 			return ""
 		}
 	}
-	page, dots := "/compare/", ".."
+	page := "/compare/"
+	dots := ".."
 	if l.Site.Repo.Instance.Kind == engine.GitLab {
 		page = "/-/compare/"
 	}

@@ -28,11 +28,11 @@ type Deployment struct {
 	Member string
 	Policy guards.Policy
 	Commit string
-	// Base is the command's, for roots that have deployed nothing. It may be empty.
+	// Base is the command's --base, used for roots that have deployed nothing. It may be empty.
 	Base string
 	// Upstream has an entry for each of the deployment's roots, with those that it depends on or reads.
 	Upstream map[string][]string
-	// Release counts from the last apply or release, whatever was deployed since, as its plan does.
+	// Release counts merges from the last apply or release, as its plan does, even if something else was deployed since.
 	Release bool
 	// Op counts every commit, because merge records say nothing about an Op's file and its own roots.
 	Op   bool
@@ -101,7 +101,8 @@ func (r *deploymentReader) read(ctx context.Context) (d applygates.Deployment, e
 	return d, err
 }
 
-// unreviewed returns the unapproved merges that roots have passed with an empty plan, or adopt in those that they carry.
+// unreviewed returns the unapproved merges whose code the roots have but have not run: those that left their plans
+// empty, and those whose files a carried merge begins to use.
 func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]record.Idle, carried map[string][]record.Merge) ([]cover.Included, error) {
 	adopted := map[string][]record.IdleMerge{}
 	for root, merges := range carried {
@@ -122,7 +123,7 @@ func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]recor
 	return rootstate.Range{}.Unreviewed(idle, nil), err
 }
 
-// deployed returns the commits that a root's merges are counted from. "" means the head alone.
+// deployed returns the commits from which a root's new merges are counted. "" means that only the head counts.
 func (r *deploymentReader) deployed(ctx context.Context, applied string, last record.LastDeployment) []string {
 	from := r.Base
 	if applied != "" && r.fetch(ctx, applied) {
@@ -137,7 +138,8 @@ func (r *deploymentReader) deployed(ctx context.Context, applied string, last re
 	return []string{last.Commit}
 }
 
-// fetch reports whether a deployed commit still exists. One that was never pushed must not close the gates for good.
+// fetch fetches a deployed commit, and reports whether it exists. One that was never pushed must not close the gates
+// forever.
 func (r *deploymentReader) fetch(ctx context.Context, commit string) bool {
 	if _, read := r.ranges[commit]; read {
 		return true
@@ -167,7 +169,8 @@ func (r *deploymentReader) carried(ctx context.Context, root string, deployed []
 		}
 		cancelled := lists.Without(added.Carried(root), added.Effective(root))
 		for _, m := range merges {
-			if r.Op || rootstate.Concerns(m, root, r.Upstream[root]) > rootstate.Unconcerned && !slices.Contains(cancelled, m.Commit) {
+			affectsRoot := rootstate.Concerns(m, root, r.Upstream[root]) > rootstate.Unconcerned && !slices.Contains(cancelled, m.Commit)
+			if r.Op || affectsRoot {
 				carried = append(carried, m)
 			}
 		}
@@ -175,7 +178,7 @@ func (r *deploymentReader) carried(ctx context.Context, root string, deployed []
 	return carried, nil
 }
 
-// since returns the merges that the deployment adds to a commit, and those of it that it undoes.
+// since returns the merges that the deployment adds to the commit from, and those that it takes away.
 func (r *deploymentReader) since(ctx context.Context, from string) ([]record.Merge, error) {
 	if from == "" {
 		return r.walk(ctx, r.Commit, git.Walk{Max: 1})
@@ -214,7 +217,8 @@ func (r *deploymentReader) walk(ctx context.Context, tip string, w git.Walk) (me
 	return merges, nil
 }
 
-// mergeAt returns a commit's record, or one that may concern every root.
+// mergeAt returns a commit's merge record with its authors. Without a record, it returns one that may affect every
+// root.
 func (r *deploymentReader) mergeAt(ctx context.Context, c git.Commit) (record.Merge, error) {
 	stored, err := repository.ReadMerge(r.snap, r.prefix, r.Policy.Env.Name, c.SHA)
 	if err != nil {

@@ -8,9 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
-// addFeeding adds to the history of each root the approved merges that change it through an output, and that it has
-// yet to apply. A plan that is made later has their changes too, and their own approvals answer for those.
-func (q PullQuestion) addFeeding(snap *ledger.Snapshot, b below, histories map[string]cover.History) error {
+// addFeeding adds to each root's history the approved, unapplied merges that change it through an upstream output. The
+// pull request's plan shows their changes too, and their own approvals cover those.
+func (q PullQuestion) addFeeding(snap *ledger.Snapshot, b includedMerges, histories map[string]cover.History) error {
 	for _, row := range slices.Backward(b.rows) {
 		m := b.span.Record(row.Commit)
 		if len(m.Feeds) == 0 || !hasOwnApproval(row, m) {

@@ -12,12 +12,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// flawed returns the recent unapplied commits whose records an earlier release skipped, or measured from a
-// commit that the branch was not at. Either can close a gate to every approver.
+// flawed returns the recent unapplied commits that must be recorded again: their record is missing although an older
+// commit has one, or its base is not on the mainline. Either can close a gate to every approver.
 func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline) (map[string]bool, error) {
 	found := map[string]bool{}
-	for _, member := range repository.MembersOf(b) {
-		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env.Name)
+	for _, projectName := range repository.MembersOf(b) {
+		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -31,14 +31,15 @@ func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repos
 		begun := false
 		for _, c := range slices.Backward(line) {
 			recorded, recordedErr := isRecorded(snap, b, env, c.SHA)
-			top, err := misplaced(snap, project.LedgerPrefix(member), env.Name, c)
+			top, err := misplaced(snap, project.LedgerPrefix(projectName), env.Name, c)
 			if err := errors.Join(recordedErr, err); err != nil {
 				return nil, err
 			}
 			if top != "" {
 				found[top] = true
 			}
-			if top != "" || begun && !recorded {
+			skipped := begun && !recorded
+			if top != "" || skipped {
 				found[c.SHA] = true
 			}
 			begun = begun || recorded
@@ -47,7 +48,8 @@ func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repos
 	return found, nil
 }
 
-// misplaced returns the last commit of c's merge, if c's record follows a first parent that the mainline does not.
+// misplaced returns the last commit of c's merge if c's record has a base other than its parent on the mainline, and
+// otherwise "".
 func misplaced(snap *ledger.Snapshot, prefix, env string, c git.Commit) (string, error) {
 	if len(c.Parents) < 2 || c.Parent == c.Parents[0] {
 		return "", nil

@@ -29,7 +29,7 @@ type TagInput struct {
 	applied map[string]bool
 }
 
-// Judged is what a tick found for one commit.
+// Judged is the result of reading one commit's checks.
 type Judged struct {
 	Commit   string
 	Failed   []string      // required checks that failed
@@ -67,7 +67,8 @@ func tick(ctx context.Context, st *stage.Stage, in TagInput) ([]Judged, error) {
 		return nil, err
 	}
 	var judged []Judged
-	isGreen, superseded := green.Count(tags, commits).Green, false
+	isGreen := green.Count(tags, commits).Green
+	superseded := false
 	for _, sha := range commits {
 		if superseded && isGreen[sha] {
 			continue
@@ -96,7 +97,8 @@ func (in TagInput) evaluate(ctx context.Context, sha string, tags []green.Tag, n
 		return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
 	}
 	verdict := green.Judge(in.Green, runs)
-	j.Failed, j.passed = green.WaitsFor(in.Green, runs).Failed, verdict.State == green.Pass
+	j.Failed = green.WaitsFor(in.Green, runs).Failed
+	j.passed = verdict.State == green.Pass
 	due := green.Due(in.Green, sha, in.Green.Branch, tags, verdict, now)
 	if due == nil {
 		return j, nil
@@ -106,7 +108,8 @@ func (in TagInput) evaluate(ctx context.Context, sha string, tags []green.Tag, n
 	case forbidden:
 		j.Rejected = rejected
 	case err == nil:
-		j.Tag, j.Revoked = due, !j.passed
+		j.Tag = due
+		j.Revoked = !j.passed
 	case !errors.Is(err, git.ErrTagExists): // otherwise another writer created it
 		return j, err
 	}
@@ -124,13 +127,13 @@ func (in TagInput) push(ctx context.Context, tag *green.TagDue, now time.Time) e
 	return in.Site.Clone.PushTag(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
-// TagGreenBranch fetches a branch and runs Tick if it is ci.green.branch.
+// TagGreenBranch fetches a branch and tags its commits as TagGreen does, if it is ci.green.branch.
 func TagGreenBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]green.TagDue, error) {
 	return tagsOf(JudgeBranch(ctx, st, site, branch))
 }
 
-// JudgeBranch is TickBranch with a result for each commit, newest first. Rejected tags are
-// results, not errors. It skips green commits older than what every environment has applied.
+// JudgeBranch is TagGreenBranch with a result for each commit, newest first. Rejected tags are results, not errors. It
+// skips green commits older than what every environment has applied.
 func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]Judged, error) {
 	tip, err := site.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {

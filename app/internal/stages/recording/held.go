@@ -6,8 +6,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 )
 
-// HeldError means that recording has stopped at an approved change of the rules, because the host has heard of a
-// revocation or a dismissal that it has not read. An apply checks other approvals again, but this one is final.
+// HeldError means that recording has stopped at an approved change to the approval settings, because a comment or
+// review that may revoke it has not been read. An apply checks other approvals again, but this one is final once
+// recorded.
 type HeldError struct {
 	Pull int
 	Why  string

@@ -19,7 +19,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// tracer finds out who changed a member's source between an approved plan and a later one.
+// A tracer finds out which changes altered a member's source between an approved plan and a later one, and whether each
+// was approved.
 type tracer struct {
 	*stage.Stage
 	PullQuestion
@@ -28,8 +29,8 @@ type tracer struct {
 	approval gate.Record
 
 	revs *planning.Revisions // nil until load
-	// then is the approved plan's commit and now the later one's. replayed has the approved
-	// changes on the later base.
+	// then is the commit of the approved plan, and now that of the later one. replayed is the approved diff applied to the
+	// later base.
 	then, now, replayed       planning.Revision
 	nowCommit, replayedCommit string
 	since                     []lineage.Landing // newest first
@@ -50,9 +51,11 @@ func (t *tracer) load(ctx context.Context) error {
 	if t.revs != nil {
 		return nil
 	}
-	t.revs, t.valid = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Member, t.Plan.Shown), map[record.Reliance]bool{}
+	t.revs = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Member, t.Plan.Shown)
+	t.valid = map[record.Reliance]bool{}
 	t.merges = map[string]gate.Verdict{}
-	origin, base := planning.OriginOf(t.Plan.Shown), t.approval.Base
+	origin := planning.OriginOf(t.Plan.Shown)
+	base := t.approval.Base
 	then, err := t.Site.PlannedCommit(ctx, t.Number, base, t.approval.Head)
 	if err != nil || then == "" {
 		return err
@@ -80,7 +83,7 @@ func (t *tracer) load(ctx context.Context) error {
 	return err
 }
 
-// walk lists the changes from base to tip. reached is false if tip does not continue base.
+// walk sets t.since to the merges and pushes from base to tip. reached is false if base is not on tip's mainline.
 func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err error) {
 	line, err := repository.MainlineOf(t.Site, t.snap, t.Policy.Env.Name, t.Member).Walk(ctx, tip, git.Walk{Stop: base})
 	if err != nil {
@@ -146,7 +149,8 @@ type otherChange struct {
 	reliesOn []record.Reliance
 }
 
-// others returns those since the approved plan, oldest first. An unapproved one that an exact revert cancels is left out.
+// others returns the base branch's changes to a member since the approved plan, oldest first. It leaves out an
+// unapproved one that was reverted exactly.
 func (t *tracer) others(ctx context.Context, member string) (all []otherChange, _ error) {
 	var edits []record.Merge
 	for i, change := range slices.Backward(t.since) {
@@ -174,7 +178,8 @@ func (t *tracer) others(ctx context.Context, member string) (all []otherChange, 
 		return !slices.ContainsFunc(left, func(m record.Merge) bool { return m.Commit == o.edit.Commit })
 	}
 	for i, o := range all {
-		if cancelled(o) && (o.Evidence == nil || len(o.Evidence.Downloads) == 0) { // nothing depends on its approval
+		hasDownloads := o.Evidence != nil && len(o.Evidence.Downloads) > 0
+		if cancelled(o) && !hasDownloads { // nothing depends on its approval
 			all[i].reliesOn = nil
 		}
 	}

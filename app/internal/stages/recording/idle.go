@@ -49,14 +49,15 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 	return nil
 }
 
-// RepairRule returns the review rule for a new approval of a replacement, whose requester counts as its author.
-func RepairRule(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, member string, r record.Repair) (_ *gate.ReviewRule, err error) {
+// RepairRule returns the review rule for approving the replacement of a resource. The user who asked for it counts as
+// the author.
+func RepairRule(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, projectName string, r record.Repair) (_ *gate.ReviewRule, err error) {
 	rule := applygates.AuthorsRule([]string{r.By})
-	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(member), r.Env).Unreviewed(ctx, site, nil)
+	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(projectName), r.Env).Unreviewed(ctx, site, nil)
 	return rule, err
 }
 
-// addAdopted lists the earlier merges whose code a root begins to use.
+// addAdopted records the earlier merges whose code a root begins to use with this commit.
 func (r *recording) addAdopted(ctx context.Context, snap *ledger.Snapshot, m *record.Merge, d draftRecord) error {
 	uses := planning.OriginOf(d.plan.Shown).Uses
 	if len(uses) == 0 {
@@ -72,7 +73,8 @@ func (r *recording) addAdopted(ctx context.Context, snap *ledger.Snapshot, m *re
 	return err
 }
 
-// addNeeds lists the owners and waivers that a commit's plan needs, so that later gates ask no others about it.
+// addNeeds records the owners and waivers that a commit's plan needs, so that later gates hold only those against its
+// authors.
 func (r *recording) addNeeds(ctx context.Context, snap *ledger.Snapshot, m *record.Merge, d draftRecord) error {
 	if d.plan.Document == nil || d.plan.Status == string(report.PlanFailed) {
 		return nil

@@ -31,17 +31,18 @@ func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstat
 	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), applygates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
 }
 
-// below are the merges whose code a plan would run besides its own.
-type below struct {
+// includedMerges are the earlier merges whose code a pull request's plan would run besides its own.
+type includedMerges struct {
 	span rootstate.Span
-	// rows are the unapplied ones, newest first. unreviewedRows are the unapproved ones among the rest.
+	// rows are the unapplied merges, newest first. unreviewedRows are merges without an approval that left a root's plan
+	// empty, or that have no record.
 	rows           []report.Merge
 	unreviewedRows []report.Unreviewed
 	// Under the review rule, these need approvers who did not write them.
 	unapproved, unreviewed []cover.Included
 }
 
-func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot) (b below, _ error) {
+func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot) (b includedMerges, _ error) {
 	base, err := q.base(ctx, snap)
 	if err != nil {
 		return b, err
@@ -146,7 +147,10 @@ func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
 	nothing := planning.OriginOf(q.Plan.Shown).Nothing
 	return slices.DeleteFunc(slices.Clone(m.Readers), func(root string) bool {
 		planned, found := q.Plan.Document.Member(root)
-		return !found || planned.ReadsUnknown() || nothing[root] || base.Cancelled(m, root) || !lineage.Includes(lineage.Causes(base.Range, root), m)
+		if !found || planned.ReadsUnknown() || nothing[root] {
+			return true
+		}
+		return base.Cancelled(m, root) || !lineage.Includes(lineage.Causes(base.Range, root), m)
 	})
 }
 
@@ -165,7 +169,8 @@ func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, 
 	return needs, err
 }
 
-// unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
+// unreviewed is like included, for the unapproved merges that left a member's plan empty or whose files it begins to
+// use, and for commits without a record.
 func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	running := applygates.Running(q.Plan.Document, origin.Nothing)
@@ -197,7 +202,7 @@ func Unreviewed(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) ([]r
 	return rows, err
 }
 
-// ApprovedPlans loads the plans of those of some merges that have a valid approval.
+// ApprovedPlans loads the approved plans of the rows whose own approval is valid.
 func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (plans []cover.Side, _ error) {
 	for _, row := range rows {
 		m, err := repository.ReadMerge(snap, q.prefix(), q.Policy.Env.Name, row.Commit)
@@ -216,9 +221,12 @@ func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (
 	return plans, nil
 }
 
-// hasOwnApproval reports whether a row's valid approval is that of its merge, which may be nil, and not one at a gate.
+// hasOwnApproval reports whether a row is approved by its pull request, and not at a later gate. m may be nil.
 func hasOwnApproval(row report.Merge, m *record.Merge) bool {
-	return row.Approved != nil && m != nil && m.Approved != nil && *m.Approved == *row.Approved
+	if m == nil || m.Approved == nil {
+		return false
+	}
+	return row.Approved != nil && *m.Approved == *row.Approved
 }
 
 // RowOf describes an approved merge, given whether its approval is valid and why not.
@@ -243,10 +251,14 @@ func PullRule(ctx context.Context, st *stage.Stage, change engine.Change, base s
 	b, err := q.below(ctx, st, snap)
 	rule.Unreviewed = b.unreviewed
 	unapproved := b.unapproved
-	if err != nil || len(unapproved) == 0 || q.Policy.Env.ByRoot && q.changesBeside(unapproved) {
+	if err != nil || len(unapproved) == 0 {
 		return rule, err
 	}
-	barred, wider := unapproved[0].Authors, *rule
+	if q.Policy.Env.ByRoot && q.changesBeside(unapproved) {
+		return rule, nil
+	}
+	barred := unapproved[0].Authors
+	wider := *rule
 	for _, in := range unapproved {
 		barred = lists.Among(barred, in.Authors)
 	}
@@ -254,7 +266,7 @@ func PullRule(ctx context.Context, st *stage.Stage, change engine.Change, base s
 	return &wider, nil
 }
 
-// changesBeside reports whether the question's plan changes a member that none of some merges changed.
+// changesBeside reports whether the plan changes a member that none of the merges changed.
 func (q PullQuestion) changesBeside(merges []cover.Included) bool {
 	nothing := planning.OriginOf(q.Plan.Shown).Nothing
 	return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {

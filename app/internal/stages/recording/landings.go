@@ -34,7 +34,7 @@ func (l landing) base() string {
 }
 
 const (
-	// relinkDepth is how far below the tip a record without a pull request is completed.
+	// relinkDepth is how many commits below the tip are checked for a record that lacks its pull request.
 	relinkDepth = 20
 	// linkWait is how long a forge gets to mark a pull request merged after it moved the branch.
 	linkWait = 3 * time.Second
@@ -51,7 +51,8 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 	if err != nil {
 		return nil, err
 	}
-	mainline, passed := in.mainline(b, env), map[string]bool{}
+	mainline := in.mainline(b, env)
+	passed := map[string]bool{}
 	for {
 		all, err := in.landingsOn(ctx, b, env, mainline)
 		i := slices.IndexFunc(all, func(l landing) bool { return l.mayHideMerges() && !passed[l.change.ForkPoint] })
@@ -75,9 +76,9 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 	}
 }
 
-// belowHidden returns the commit after which a first recording has to start, to include the merges that a fast-forward
-// has hidden between base and forked. It leaves out those from before the environment, unless one that it replaces has left
-// them unapplied. It returns forked if none is left.
+// belowHidden returns the commit after which the first recording must start, to include the merges between base and
+// forked that a fast-forward took off the first-parent history. It leaves out those from before the environment
+// existed, unless one that it replaces left them unapplied. It returns forked if none is left.
 func (in RecordInput) belowHidden(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline, forked, base string) (string, error) {
 	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact})
 	at := repository.IndexOf(line, forked)
@@ -94,20 +95,24 @@ func (in RecordInput) belowHidden(ctx context.Context, snap *ledger.Snapshot, b 
 		if err := errors.Join(olderErr, err); err != nil {
 			return "", err
 		}
-		if older || predates && repository.IndexOf(inherited, c.SHA) < 0 {
+		beforeEnv := predates && repository.IndexOf(inherited, c.SHA) < 0
+		if older || beforeEnv {
 			return c.SHA, nil
 		}
 	}
 	return line[len(line)-1].SHA, nil
 }
 
-// mayHideMerges reports a fast-forward whose first parents miss the commit that the forge names as its base.
-// That happens if the merges which the pull request was updated with have no records yet.
+// mayHideMerges reports whether the landing is a fast-forward whose first parents skip the commit that the forge names
+// as its base. That happens if the pull request was updated with merges that have no records yet.
 func (l landing) mayHideMerges() bool {
 	isMerge := func(c git.Commit) bool { return len(c.Parents) > 1 }
 	forked := l.change.ForkPoint
-	return l.merged && l.commit.SHA == l.change.Head && forked != "" && forked != l.base() &&
-		(isMerge(l.commit) || slices.ContainsFunc(l.rebased, isMerge))
+	fastForward := l.merged && l.commit.SHA == l.change.Head
+	if !fastForward || forked == "" || forked == l.base() {
+		return false
+	}
+	return isMerge(l.commit) || slices.ContainsFunc(l.rebased, isMerge)
 }
 
 func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) ([]landing, error) {
@@ -122,9 +127,11 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 	unlinked = slices.DeleteFunc(unlinked, func(c git.Commit) bool { return repository.IndexOf(due, c.SHA) >= 0 })
 	var all []landing
 	for i, commit := range slices.Concat(unlinked, due) {
-		l, isNew := landing{commit: commit}, i >= len(unlinked)
+		l := landing{commit: commit}
+		isNew := i >= len(unlinked)
 		l.change, l.merged, err = mergedBy(ctx, in.Site, commit.SHA, in.Branch)
-		if err == nil && !l.merged && isNew && commit.SHA == in.Tip {
+		newTip := isNew && commit.SHA == in.Tip
+		if err == nil && !l.merged && newTip {
 			l.change, l.merged, err = awaitLink(ctx, in.Site, commit.SHA, in.Branch)
 		}
 		if err == nil && l.merged {
@@ -141,7 +148,8 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 	return all, nil
 }
 
-// incomplete lists the unapplied commits whose records are provisional, reviewed late or direct pushes, oldest first.
+// incomplete lists the unapplied commits whose records may need to be written again, oldest first: provisional ones,
+// those with a late review, and direct pushes that may turn out to have a pull request.
 func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) (_ []git.Commit, provisional map[string]bool, _ error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -151,9 +159,10 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 	if err != nil {
 		return nil, nil, err
 	}
-	direct, provisional := map[string]bool{}, map[string]bool{}
-	for _, member := range repository.MembersOf(b) {
-		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env.Name)
+	direct := map[string]bool{}
+	provisional = map[string]bool{}
+	for _, projectName := range repository.MembersOf(b) {
+		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env.Name)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -164,12 +173,17 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 			}
 		}
 		for _, c := range repository.Between(line, in.Tip, last) {
-			m, err := repository.ReadMerge(snap, project.LedgerPrefix(member), env.Name, c.SHA)
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(projectName), env.Name, c.SHA)
 			if err != nil {
 				return nil, nil, err
 			}
-			direct[c.SHA] = direct[c.SHA] || m != nil && m.Direct() && in.Site.Forge != nil
-			provisional[c.SHA] = provisional[c.SHA] || m != nil && m.Provisional || ReviewedLate(snap, m)
+			if m == nil {
+				continue
+			}
+			if m.Direct() && in.Site.Forge != nil {
+				direct[c.SHA] = true
+			}
+			provisional[c.SHA] = provisional[c.SHA] || m.Provisional || ReviewedLate(snap, m)
 		}
 	}
 	slices.Reverse(line)
@@ -217,7 +231,8 @@ func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engi
 	return engine.Change{}, false, nil
 }
 
-// awaitLink asks for a commit's pull request again, after a pause if one is still open.
+// awaitLink asks again which pull request merged a commit. A forge may move the branch before it marks the pull request
+// merged, so it first waits if one is still open.
 func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
 	if s.Forge == nil {
 		return engine.Change{}, false, nil

@@ -18,11 +18,12 @@ func ReviewedLate(snap *ledger.Snapshot, m *record.Merge) bool {
 	return err == nil && onlyFromForgeSince(lines, *m)
 }
 
-// onlyFromForgeSince is false after any other approval, because a newer record would make that count too. From the
-// forge, a pull request's gate takes only what was posted before the merge.
+// onlyFromForgeSince reports whether there are approvals newer than the record, and all came from the forge. Those were
+// posted before the merge. Any other was given after it, and a newer record would make it count too.
 func onlyFromForgeSince(lines []gate.Record, m record.Merge) (found bool) {
 	for _, l := range lines {
-		if !l.IsResolution() || l.Timestamp <= m.Timestamp || l.Environment != "" && l.Environment != m.Env {
+		otherEnv := l.Environment != "" && l.Environment != m.Env
+		if !l.IsResolution() || l.Timestamp <= m.Timestamp || otherEnv {
 			continue
 		}
 		if l.Origin != "forge" {

@@ -37,7 +37,7 @@ func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []
 	return t.byQuorum(ctx, *change.Merge, member, files)
 }
 
-// byQuorum tries the approvals of several plans, each of which lacks its quorum.
+// byQuorum looks for single approvals of several plans that add up to a quorum for the merge.
 func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, files []string) (none cover.Side, reliesOn []record.Reliance, err error) {
 	if t.Policy.Env.MinApprovals < 2 {
 		return none, nil, nil
@@ -74,7 +74,7 @@ func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, fi
 	return votes[0].Side, reliesOn, nil
 }
 
-// byPull tries the approval of the pull request that made later, which may be the change itself.
+// byPull looks for an approval of change on the pull request of later, which may be change itself.
 func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	m := later.Merge
 	if m == nil || m.Approved == nil || m.ApprovedSources[member] == "" {
@@ -93,7 +93,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	if later.To == change.To {
 		files, err = t.pushedLate(ctx, change, *v.Basis, files)
 	} else {
-		// Under the other commit's name, the approver must not be one of its authors either.
+		// Also rely on it under the earlier commit, so that its approver is checked against that commit's authors too.
 		reliesOn = append(reliesOn, record.Reliance{Commit: change.Merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
 		if planned, _ := t.Site.Clone.IsAncestor(ctx, change.To, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
 			return none, nil, nil
@@ -108,7 +108,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	return side, reliesOn, nil
 }
 
-// byGreenGate tries the approvals at the gates of later.
+// byGreenGate looks for an approval of change at the gates of the commit later.
 func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
 	if err != nil {
@@ -134,7 +134,7 @@ func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing,
 	return none, nil, nil
 }
 
-// pushedLate returns the files that a merge changed otherwise than its approved head did.
+// pushedLate returns those of files that the merge changed differently than its approved head did.
 func (t *tracer) pushedLate(ctx context.Context, change lineage.Landing, approval gate.Record, files []string) ([]string, error) {
 	planned, err := t.Site.PlannedCommit(ctx, *change.Merge.PR, approval.Base, approval.Head)
 	if err != nil || planned == "" {
@@ -166,7 +166,8 @@ func (t *tracer) checkMerge(ctx context.Context, m record.Merge) (v gate.Verdict
 	v, known := t.merges[m.Commit]
 	if !known {
 		v, err = history.CheckMerge(ctx, t.Site, t.snap, t.prefix(), t.Policy, m)
-		t.merges[m.Commit], t.valid[record.Reliance{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}] = v, v.Open
+		t.merges[m.Commit] = v
+		t.valid[record.Reliance{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}] = v.Open
 	}
 	return v, err
 }

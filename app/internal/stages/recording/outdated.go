@@ -21,8 +21,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// SourcesMoved reports whether a plan's members have other sources if its head is merged into tip, or other
-// files conflict than its note says.
+// SourcesMoved reports whether a plan is outdated by the base branch: merging its head into tip gives its members other
+// sources, or other conflicts than its note lists.
 func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
 	commit, conflicts, err := repository.PlannedMerge(ctx, q.Site, q.Number, tip, head)
 	if err != nil {
@@ -39,8 +39,8 @@ func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, ti
 }
 
 // LastApplied returns the record of an environment's newest apply, or nil.
-func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, error) {
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+func LastApplied(snap *ledger.Snapshot, projectName, env string) (*record.Apply, error) {
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env)
 	return records.Applied, err
 }
 
@@ -59,7 +59,10 @@ func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, pl
 	}
 	applies, err := appliesSince(ctx, snap, q, env, started)
 	for _, a := range applies {
-		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
+		if a.Via == record.ViaNothing || a.Digest.IsZero() {
+			continue
+		}
+		if ended := endOf(&a); !ended.After(started) || ended.After(now) {
 			continue
 		}
 		side, err := guards.ApprovedSide(snap, q.prefix(), a.Digest, "")
@@ -76,7 +79,10 @@ func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, pl
 func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, env rootstate.Env, since time.Time) (applies []record.Apply, err error) {
 	name := q.Policy.Env.Name
 	older := env.Applied
-	for older != nil && err == nil && len(applies) < repository.SearchDepth && endOf(older).After(since) {
+	for older != nil && err == nil && len(applies) < repository.SearchDepth {
+		if !endOf(older).After(since) {
+			break
+		}
 		applies = append(applies, *older)
 		older, err = repository.ReadApply(snap, q.prefix(), name, older.Base)
 	}
@@ -84,7 +90,7 @@ func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, en
 	if err != nil || env.Attempt == nil || env.Attempt.Commit == stop {
 		return applies, err
 	}
-	// The clone may lack the attempted commit. Its own parts can be read all the same.
+	// The clone may lack the attempted commit. Its partial applies can still be read from the ledger.
 	line, _ := repository.MainlineOf(q.Site, snap, name, q.Member).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
 	for _, commit := range lists.Union(repository.SHAs(line), []string{env.Attempt.Commit}) {
 		parts, err := repository.ReadParts(snap, q.prefix(), name, commit)

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Split tells the question's own changes from those of the unapplied merges below its plan.
+// Split separates the pull request's own changes from those that its plan inherits from unapplied merges.
 func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.OwnChanges, lineage.Others, error) {
 	base, err := q.base(ctx, snap)
 	plan := lineage.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
@@ -31,7 +31,8 @@ func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.O
 	return own, others, err
 }
 
-// readAttempts adds what tells a change that is shared with some merges from the rest of their partial apply.
+// readAttempts adds the earlier runs and the merges' approved plans. They tell whether a change is the pull request's,
+// or just what a failed apply of those merges left to do.
 func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *lineage.Plan, merges []record.Merge) (err error) {
 	prefix := q.prefix()
 	plan.Runs, err = repository.ReadChangesAt(snap, prefix, q.Policy.Env.Name, plan.Base.Commits)
@@ -55,7 +56,8 @@ func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *lineage.Plan, me
 // maxOwnChanges keeps merge records small, because every apply reads them.
 const maxOwnChanges = 500
 
-// ownChanges returns nil for a plan that is too large, or that seems to show a secret.
+// ownChanges returns the changes to list in a merge record. It returns nil for a plan that is too large, or that seems
+// to show a secret.
 func (r *recording) ownChanges(ctx context.Context, snap *ledger.Snapshot, d draftRecord) (record.OwnChanges, error) {
 	if d.plan.Document == nil {
 		return nil, nil
@@ -65,7 +67,10 @@ func (r *recording) ownChanges(ctx context.Context, snap *ledger.Snapshot, d dra
 	for _, changes := range own {
 		n += len(changes)
 	}
-	if n > maxOwnChanges || n > 0 && guards.NotStored(snap, project.LedgerPrefix(d.member), d.plan.Document, d.plan.Shown) {
+	if n > maxOwnChanges {
+		return nil, err
+	}
+	if n > 0 && guards.NotStored(snap, project.LedgerPrefix(d.projectName), d.plan.Document, d.plan.Shown) {
 		return nil, err
 	}
 	return own, err

@@ -81,10 +81,11 @@ func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, l
 	return nil, false, nil
 }
 
-// isRecorded reports whether a commit has a record. The projects of b are recorded together, so that of any will do.
+// isRecorded reports whether a commit has a record. The workspace projects of b are recorded together, so a record in
+// any of them will do.
 func isRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, commit string) (bool, error) {
-	for _, member := range repository.MembersOf(b) {
-		_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(member), env.Name, commit))
+	for _, projectName := range repository.MembersOf(b) {
+		_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(projectName), env.Name, commit))
 		if err != nil || found {
 			return found, err
 		}
@@ -94,8 +95,8 @@ func isRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, comm
 
 // Begun reports whether an environment has any merge record.
 func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
-	for _, member := range repository.MembersOf(b) {
-		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(member), env.Name, strings.Repeat("0", 40)))))
+	for _, projectName := range repository.MembersOf(b) {
+		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(projectName), env.Name, strings.Repeat("0", 40)))))
 		if err != nil || len(held) > 0 {
 			return len(held) > 0, err
 		}
@@ -133,18 +134,18 @@ func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b re
 	return toRecord(line[:count]), nil
 }
 
-// toRecord returns commits oldest first, without a root commit, which has nothing to be measured from.
+// toRecord returns commits oldest first. It drops the repository's first commit, which has no parent to compare with.
 func toRecord(line []git.Commit) []git.Commit {
 	due := slices.DeleteFunc(slices.Clone(line), func(c git.Commit) bool { return c.Parent == "" })
 	slices.Reverse(due)
 	return due
 }
 
-// pullGates are the pull requests with a gate on the ledger.
+// pullGates returns the numbers of the pull requests that have a gate file on the ledger.
 func pullGates(snap *ledger.Snapshot, b repository.Bound) (map[int]bool, error) {
 	gates := map[int]bool{}
-	for _, member := range repository.MembersOf(b) {
-		files, err := snap.List(path.Dir(gate.Path(project.LedgerPrefix(member), project.OpPull(1, member))))
+	for _, projectName := range repository.MembersOf(b) {
+		files, err := snap.List(path.Dir(gate.Path(project.LedgerPrefix(projectName), project.OpPull(1, projectName))))
 		if err != nil {
 			return nil, err
 		}

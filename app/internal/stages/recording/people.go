@@ -41,7 +41,8 @@ func (r *recording) readPullPeople(ctx context.Context, reviewed bool) (err erro
 	if err != nil || !repository.IsServer(site) {
 		return err
 	}
-	// A forge takes any pushed commit that has the head for the merge, whatever else is in it.
+	// A forge marks a pull request merged once any pushed commit contains its head. If that commit has other content too,
+	// its pusher is an author.
 	_, tree, _, err := site.Clone.DraftMerge(ctx, r.base(), r.change.Head)
 	if err != nil || tree == r.commit.Tree {
 		return err
@@ -55,7 +56,7 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
 		return err
 	}
-	// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
+	// Drop unknown addresses: a pushed commit cannot be rewritten, so they would close the gate forever.
 	r.authors = applygates.AuthorsRule(claimed).Authors
 	if !repository.IsServer(site) {
 		return nil
@@ -63,7 +64,7 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 	if err := r.addPusher(ctx); err != nil {
 		return err
 	}
-	if slices.Contains(r.authors, cover.UnknownPusher) { // the addresses alone say nothing, so any two people will do
+	if slices.Contains(r.authors, cover.UnknownPusher) { // addresses can be forged, so require one more approver instead
 		r.authors = []string{cover.UnknownPusher}
 	}
 	return nil

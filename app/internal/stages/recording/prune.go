@@ -21,7 +21,7 @@ import (
 // PrunedDir lists the commits whose green tags were pruned.
 const PrunedDir = "_pruned-tags"
 
-// pruneBatch bounds the tags of one push. Later ticks take the rest.
+// pruneBatch limits the tags that one push deletes. Later calls delete the rest.
 const pruneBatch = 200
 
 func prunedPath(sha string) string { return PrunedDir + "/" + sha[:min(2, len(sha))] + ".txt" }
@@ -78,7 +78,7 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 	for i, c := range history {
 		line[i] = green.Commit{SHA: c.SHA, At: c.CommitterTime}
 	}
-	if len(green.Prunable(line, all, nil, before)) == 0 { // without a request
+	if len(green.Prunable(line, all, nil, before)) == 0 { // saves fetching the ledger
 		return nil, nil
 	}
 	var commits []string
@@ -104,12 +104,12 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 	return site.Clone.Tags(ctx, names...)
 }
 
-// neededCommits returns those that the environments have last applied or started from. Without declared
-// environments, any name on the ledger may be in use.
+// neededCommits returns the commits that the environments last applied or attempted. Without declared environments, any
+// name on the ledger may be in use.
 func neededCommits(snap *ledger.Snapshot, b repository.Bound, defaultEnv string) (map[string]bool, error) {
 	needed := map[string]bool{}
-	for _, member := range repository.MembersOf(b) {
-		prefix := project.LedgerPrefix(member)
+	for _, projectName := range repository.MembersOf(b) {
+		prefix := project.LedgerPrefix(projectName)
 		var names []string
 		for _, env := range b.Envs(defaultEnv) {
 			names = append(names, env.Name)
@@ -126,7 +126,8 @@ func neededCommits(snap *ledger.Snapshot, b repository.Bound, defaultEnv string)
 			if err != nil {
 				return nil, err
 			}
-			needed[env.Base()], needed[env.Attempted()] = true, true
+			needed[env.Base()] = true
+			needed[env.Attempted()] = true
 		}
 	}
 	return needed, nil

@@ -33,12 +33,13 @@ type PullQuestion struct {
 	Plan   StoredPlan
 	Who    *repository.Approvers
 
-	// reproduced is the plan of an approved head, where the approval stored none.
+	// reproduced is the approved head planned again, if the approval stored no plan.
 	reproduced StoredPlan
 	mergedAt   string // see gate.Facts
 	// partly lets an approval count for the members that it covers, although others are uncovered.
 	partly bool
-	// beforePolicies leaves denials to the apply. They may be about other merges, which can apply first.
+	// beforePolicies ignores policy denials, and leaves them to the apply. They may be caused by other merges, which can
+	// apply first.
 	beforePolicies bool
 }
 
@@ -49,8 +50,8 @@ type pullVerdict struct {
 	query    gate.Query
 	facts    gate.Facts
 	approved cover.Side
-	stored   bool // the ledger has approved
-	below    below
+	stored   bool // the ledger already has the approved plan
+	below    includedMerges
 	reliesOn []record.Reliance
 	// uncovered says by member why the approval does not count.
 	uncovered map[string]record.Uncovered
@@ -164,27 +165,34 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	return v, nil
 }
 
-// ofBasis returns the verdict on the plan that the basis approved.
+// ofBasis returns the gate's verdict on the plan that was approved, instead of the current one.
 func (v *pullVerdict) ofBasis() gate.Verdict {
-	q, facts := v.query, v.facts
-	q.Digest, facts.Pull = v.Basis.PlanDigest, nil
+	q := v.query
+	q.Digest = v.Basis.PlanDigest
+	facts := v.facts
+	facts.Pull = nil
 	return gate.Decide(q, facts)
 }
 
-// approvedPlan loads the plan that was approved. If the ledger lacks it, it takes a plan with the
-// approved digest and hash, or without a hash, with the sources of the approved head.
+// approvedPlan loads the plan that was approved. If the ledger lacks it, it looks for a plan at hand with the approved
+// digest and source hash. For an approval without a hash, it uses the sources of the approved head.
 func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool, err error) {
 	a := t.approval
 	side, err = guards.ApprovedSide(t.snap, t.prefix(), a.PlanDigest, a.Sources)
-	if err != nil || side.Sources != nil || a.Sources+a.Head == "" || a.HeadOnly() && t.Policy.Rule(a.Op, a.Gate).Signed() {
+	if err != nil || side.Sources != nil || a.Sources+a.Head == "" {
 		return side, true, err
+	}
+	if a.HeadOnly() && t.Policy.Rule(a.Op, a.Gate).Signed() {
+		return side, true, nil
 	}
 	for _, plan := range []StoredPlan{t.reproduced, t.Plan} {
 		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || guards.NotStored(t.snap, t.prefix(), plan.Document, plan.Shown) {
 			continue
 		}
 		found := plan.side()
-		if origin := planning.OriginOf(plan.Shown); !found.Has(a.Sources) && (origin.Head != a.Head || origin.Base != a.Base) {
+		origin := planning.OriginOf(plan.Shown)
+		otherCommits := origin.Head != a.Head || origin.Base != a.Base
+		if !found.Has(a.Sources) && otherCommits {
 			if found, err = t.atApprovedHead(ctx, found); err != nil {
 				return side, false, err
 			}
@@ -265,7 +273,8 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 	case len(v.Partial) > 0 && q.addsUp(v.Partial[0]):
 		return a
 	case v.Code == gate.CodeAuthor && v.ByDigest.Satisfied:
-		a.Partial, a.Uncovered = gate.Names(v.ofBasis().Counted), v.uncoveredRows(ctx, q)
+		a.Partial = gate.Names(v.ofBasis().Counted)
+		a.Uncovered = v.uncoveredRows(ctx, q)
 		return a
 	case v.Open:
 		a.Behind = v.facts.Pull.Behind
@@ -273,9 +282,10 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 			a.Approved = &v.Basis.PlanDigest
 		}
 		return a
-	case v.ByDigest.Satisfied && (guards.NotStored(snap, q.prefix(), q.Plan.Document, q.Plan.Shown) || guards.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
+	case v.ByDigest.Satisfied && q.cannotBeStored(snap, v.query.Digest):
 		// Approving again cannot help, and blockMerge must be able to open.
-		v.facts.Pull, v.facts.Owners.ByMember = nil, false
+		v.facts.Pull = nil
+		v.facts.Owners.ByMember = false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))
 		a.NotStored = true
 		return a
@@ -288,6 +298,11 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 	}
 	a.Uncovered = v.uncoveredRows(ctx, q)
 	return a
+}
+
+// cannotBeStored reports whether the plan, which has digest d, is kept off the ledger because of a secret.
+func (q PullQuestion) cannotBeStored(snap *ledger.Snapshot, d digest.Digest) bool {
+	return guards.NotStored(snap, q.prefix(), q.Plan.Document, q.Plan.Shown) || guards.Redacted(snap, q.prefix(), d, q.Plan.Shown.Hash())
 }
 
 func (v *pullVerdict) uncoveredRows(ctx context.Context, q PullQuestion) (rows []report.Cover) {

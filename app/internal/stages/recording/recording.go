@@ -1,4 +1,17 @@
-// Package recording records on the ledger what each merge planned and which approval covers it.
+// Package recording writes a merge record for each commit of a branch: what it planned, who wrote it and which
+// approval covers it. Applies decide from these records. It also answers whether an open pull request is approved, so
+// that both use the same code, and it tags the commits whose checks have passed. Start at [Record].
+//
+// It uses these terms:
+//
+//   - The ledger is the git branch where chant keeps its records.
+//   - The mainline is the sequence of commits that a branch has pointed to.
+//   - A landing is one step along it: a merge, which may have several commits, or a pushed commit.
+//   - The merges below a plan are the earlier ones that are not applied yet. The plan shows their changes too.
+//   - A gate is a point where a run waits for an approval. Its basis is the approval that a plan is compared with.
+//   - A member is one root or step in a plan. Its source is the hash of its files and settings.
+//   - A provisional record is that of a plan which failed, perhaps only for now. It is written again later.
+//   - A rewrite is a force push or reset that removed a deployed commit.
 package recording
 
 import (
@@ -35,7 +48,7 @@ type StoredPlan struct {
 
 // PullPlans looks up stored plans.
 type PullPlans interface {
-	PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (StoredPlan, bool, error)
+	PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, projectName string) (StoredPlan, bool, error)
 }
 
 // NoPlans is the PullPlans of a host without a store. Every merge is planned again.
@@ -48,7 +61,7 @@ func (NoPlans) PullPlan(context.Context, engine.Repo, int, string, string, strin
 
 // CommentReader records the approve and revoke comments of a pull request before its merge is recorded.
 type CommentReader interface {
-	ReadPull(ctx context.Context, st *stage.Stage, in RecordInput, env project.Env, member string, change engine.Change) error
+	ReadPull(ctx context.Context, st *stage.Stage, in RecordInput, env project.Env, projectName string, change engine.Change) error
 }
 
 // RecordInput is what a branch's merges are recorded from.
@@ -63,10 +76,11 @@ type RecordInput struct {
 	Gate string
 	// RequireReview adds the review rule.
 	RequireReview bool
-	// OnlyMember limits recording to the project Member, for a job with only its credentials.
+	// OnlyMember limits recording to the workspace project Member, for a job that has only that project's credentials.
 	OnlyMember bool
 	Member     string
-	// Comments reads only reviews where a server reads the comments.
+	// Comments reads a pull request's approvals from the forge before its merge is recorded. On a server, which has read
+	// the comments already, it reads only reviews. It may be nil.
 	Comments CommentReader
 	// Since is the commit after which the first recording starts, unless the previous green commit is older.
 	Since string
@@ -98,10 +112,14 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 		return nil, err
 	}
 	for _, env := range slices.Concat(order...) {
-		if in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI() {
+		if in.Env != "" && env.Name != in.Env {
 			continue
 		}
-		env.Gate, env.RequireReview = cmp.Or(in.Gate, env.Gate), env.RequireReview || in.RequireReview
+		if in.ServerOnly && env.InCI() {
+			continue
+		}
+		env.Gate = cmp.Or(in.Gate, env.Gate)
+		env.RequireReview = env.RequireReview || in.RequireReview
 		if err := RestartIfRewritten(ctx, st, in.Site, in.Branch, env.Name); err != nil {
 			return written, err
 		}
@@ -148,7 +166,8 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
-	// First, because what ends the hold has to be among the reviews and ledger lines that are read.
+	// Check for a hold first. Once it has ended, the reviews and ledger lines that are read below are sure to include what
+	// ended it.
 	if err := r.readHold(ctx); err != nil {
 		return nil, err
 	}
@@ -168,21 +187,22 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, err
 	}
 	reviewed, err := r.underReview(ctx, b)
+	reviewed = reviewed || p.ReviewRules
 	if err == nil {
-		err = r.readPeople(ctx, reviewed || p.ReviewRules)
+		err = r.readPeople(ctx, reviewed)
 	}
-	if err == nil && (reviewed || p.ReviewRules) {
+	if err == nil && reviewed {
 		err = r.addRestoredAuthors(ctx, snap, b)
 	}
 	if err == nil && r.rewrite != nil {
-		return r, r.draftRewrite(ctx, b, reviewed || p.ReviewRules)
+		return r, r.draftRewrite(ctx, b, reviewed)
 	}
 	if err == nil {
 		r.drafts, err = r.plan(ctx, b, span{r.base(), r.commit.SHA})
 	}
 	for i := 0; i < len(r.drafts) && err == nil; i++ {
 		if in.Comments != nil && r.merged {
-			err = in.Comments.ReadPull(ctx, st, in, r.policy.Env, r.drafts[i].member, r.change)
+			err = in.Comments.ReadPull(ctx, st, in, r.policy.Env, r.drafts[i].projectName, r.change)
 		}
 		if err == nil {
 			err = r.approveByMerge(ctx, r.drafts[i])
@@ -208,24 +228,24 @@ type recording struct {
 	accounts record.Accounts
 	rule     *gate.ReviewRule
 	drafts   []draftRecord
-	// rewrite is set for the first landing after one.
+	// rewrite is set if this is the first landing after a force push.
 	rewrite *record.Rewrite
 	// hold is nil unless the pull request may have lost an approval.
 	hold *HeldError
 }
 
-// draftRecord is the plan of one project of the commit.
+// draftRecord is the commit's plan in one workspace project, before its approval is decided.
 type draftRecord struct {
-	member  string
-	plan    StoredPlan
-	message string // why there is no plan
+	projectName string
+	plan        StoredPlan
+	message     string // why there is no plan
 	// reproduced is the approved plan, where it had to be made again.
 	reproduced StoredPlan
 	uncertain  bool // a member's failure may be temporary
 }
 
-// plan plans the commit in its own projects and in those of the branch's tip. An invalid commit is
-// recorded as failed, so it covers nothing and blocks no later record.
+// plan plans the commit in its own workspace projects and in those of the branch's tip. An invalid commit is recorded
+// as failed, so it covers nothing and blocks no later record.
 func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) ([]draftRecord, error) {
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
@@ -251,12 +271,12 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 			drafts = append(drafts, d)
 		}
 	}
-	for _, member := range repository.MembersOf(b) {
+	for _, projectName := range repository.MembersOf(b) {
 		switch {
 		case problem != nil:
-			drafts = append(drafts, notPlannedDraft(member, problem.Error()))
-		case !slices.ContainsFunc(drafts, func(d draftRecord) bool { return d.member == member }):
-			drafts = append(drafts, draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}})
+			drafts = append(drafts, notPlannedDraft(projectName, problem.Error()))
+		case !slices.ContainsFunc(drafts, func(d draftRecord) bool { return d.projectName == projectName }):
+			drafts = append(drafts, draftRecord{projectName: projectName, plan: StoredPlan{Status: string(report.Nothing)}})
 		}
 	}
 	return drafts, nil
@@ -265,29 +285,32 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 // maxMessage bounds what a record quotes, in characters.
 const maxMessage = 500
 
-func notPlannedDraft(member, why string) draftRecord {
+func notPlannedDraft(projectName, why string) draftRecord {
 	if text := []rune(redact.Text(why)); len(text) > maxMessage {
 		why = string(text[:maxMessage]) + "..."
 	} else {
 		why = string(text)
 	}
-	return draftRecord{member: member, plan: StoredPlan{Status: string(report.PlanFailed)}, message: why}
+	return draftRecord{projectName: projectName, plan: StoredPlan{Status: string(report.PlanFailed)}, message: why}
 }
 
-// planProject takes the pull request's own plan where the tree planned is the
-// tree merged, and plans the merge commit otherwise.
+// planProject reuses the pull request's stored plan if it was made from the merged tree, and otherwise plans the merge
+// commit.
 func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, changes span, dir string) (draftRecord, error) {
 	if r.merged {
 		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
 		if err != nil {
 			return draftRecord{}, err
 		}
-		// A plan of nothing may be from a moment when the branch had the merge, and the forge had not said so.
-		if found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned) && r.sameRules(ctx, proj.Member, stored) {
+		// Do not reuse an empty plan: it may have been made when the branch already had the merge, before the forge
+		// reported that.
+		reusable := found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned)
+		if reusable && r.sameRules(ctx, proj.Member, stored) {
 			origin := planning.OriginOf(stored.Shown)
-			origin.Base, origin.Head = r.base(), r.commit.SHA
+			origin.Base = r.base()
+			origin.Head = r.commit.SHA
 			stored.Shown.Origin = &origin
-			return draftRecord{member: proj.Member, plan: stored}, nil
+			return draftRecord{projectName: proj.Member, plan: stored}, nil
 		}
 	}
 	started := r.Now()
@@ -303,14 +326,14 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	}
 	set.SetOrigin(r.base(), r.commit.SHA, started)
 	set.PrintWarnings(r.in.Progress)
-	d := draftRecord{member: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
-	err = d.outcomes(set)
+	d := draftRecord{projectName: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
+	err = d.noteFailures(set)
 	return d, err
 }
 
-// outcomes stores the first failure's message. A failure of this host is an error. A user error makes
-// the failure certain.
-func (d *draftRecord) outcomes(set *planning.PlanSet) error {
+// noteFailures stores the message of the first member that failed to plan, and whether the failures may be temporary.
+// They are not if one is the user's error. A failure of this host is returned as an error.
+func (d *draftRecord) noteFailures(set *planning.PlanSet) error {
 	userError := false
 	for _, name := range slices.Sorted(maps.Keys(set.Members)) {
 		m := set.Members[name]
@@ -336,5 +359,6 @@ func (d *draftRecord) outcomes(set *planning.PlanSet) error {
 func isHostFailure(err error) bool {
 	var file *fs.PathError
 	var call *os.SyscallError
-	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) || errors.As(err, &file) || errors.As(err, &call)
+	interrupted := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	return interrupted || errors.As(err, &file) || errors.As(err, &call)
 }

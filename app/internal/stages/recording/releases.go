@@ -12,8 +12,8 @@ import (
 )
 
 // Releases returns an environment's releases and the number of unreadable lines.
-func Releases(ctx context.Context, site *repository.Site, member, env string) ([]record.Release, int, error) {
-	path, err := record.ReleasesPath(project.LedgerPrefix(member), env)
+func Releases(ctx context.Context, site *repository.Site, projectName, env string) ([]record.Release, int, error) {
+	path, err := record.ReleasesPath(project.LedgerPrefix(projectName), env)
 	if err != nil {
 		return nil, 0, &repository.Refusal{Message: err.Error()}
 	}
@@ -30,8 +30,8 @@ func Releases(ctx context.Context, site *repository.Site, member, env string) ([
 }
 
 // AddRelease timestamps and appends a release. It fails unless the write reaches the remote.
-func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, member string, r *record.Release) error {
-	path, err := record.ReleasesPath(project.LedgerPrefix(member), r.Env)
+func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, projectName string, r *record.Release) error {
+	path, err := record.ReleasesPath(project.LedgerPrefix(projectName), r.Env)
 	if err != nil {
 		return err
 	}

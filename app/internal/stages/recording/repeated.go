@@ -16,8 +16,8 @@ import (
 // span selects the members whose inputs differ between two commits.
 type span struct{ from, to string }
 
-// addRepeated extends the drafts to the members that a pull request edits as the branch already had.
-// The merge does not change them, but the approved plan has their unapplied changes.
+// addRepeated widens the drafts to the members in which the pull request makes an edit that the branch already has. The
+// merge does not change them, but the approved plan shows their unapplied changes.
 func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
 	own, repeats, err := r.ownSpan(ctx)
 	if err != nil || !repeats {
@@ -34,7 +34,8 @@ func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
 	return err
 }
 
-// ownSpan returns the span of the pull request's plans, and whether it has a file that the merge did not change.
+// ownSpan returns the commits between which the pull request was planned. repeats reports that it edits a file that the
+// merge did not change.
 func (r *recording) ownSpan(ctx context.Context) (own span, repeats bool, _ error) {
 	clone := r.in.Site.Clone
 	fork, err := clone.MergeBase(ctx, r.base(), r.change.Head)
@@ -48,12 +49,17 @@ func (r *recording) ownSpan(ctx context.Context) (own span, repeats bool, _ erro
 	return span{fork, r.change.Head}, len(lists.Without(edited, merged)) > 0, errors.Join(editedErr, mergedErr)
 }
 
-// approvesMore reports whether a plan has all that the merge changed, and further changes that are approved.
+// approvesMore reports whether the wider plan has all that the merge changed, and further changes that are approved.
 func (r *recording) approvesMore(ctx context.Context, wider, merge draftRecord) (bool, error) {
-	all, part := planning.OriginOf(wider.plan.Shown), planning.OriginOf(merge.plan.Shown)
+	all := planning.OriginOf(wider.plan.Shown)
+	part := planning.OriginOf(merge.plan.Shown)
 	added := lists.Without(slices.Collect(maps.Keys(all.Nothing)), slices.Collect(maps.Keys(part.Nothing)))
-	if wider.plan.Status != string(report.Planned) || merge.message != "" || len(lists.Without(part.Changed, all.Changed)) > 0 ||
-		!slices.ContainsFunc(added, func(name string) bool { return !all.Nothing[name] }) {
+	if wider.plan.Status != string(report.Planned) || merge.message != "" {
+		return false, nil
+	}
+	missesRoot := len(lists.Without(part.Changed, all.Changed)) > 0
+	addsChange := slices.ContainsFunc(added, func(name string) bool { return !all.Nothing[name] })
+	if missesRoot || !addsChange {
 		return false, nil
 	}
 	snap, err := r.in.Site.Snapshot(ctx)

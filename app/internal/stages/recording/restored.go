@@ -11,7 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// A pull request from before a force push restores the merges that the push removed.
+// Merging a pull request that was opened before a force push restores the merges that the push removed. This file
+// handles those.
 
 // aboveRestored returns the pull request's own commits, if the mainline passes through them to reach
 // restored merges. They would otherwise be recorded as direct pushes.
@@ -39,13 +40,16 @@ func (r *recording) addRestoredAuthors(ctx context.Context, snap *ledger.Snapsho
 	if err != nil {
 		return err
 	}
-	for _, member := range repository.MembersOf(b) {
+	for _, projectName := range repository.MembersOf(b) {
 		for _, c := range commits {
-			m, err := repository.ReadMerge(snap, project.LedgerPrefix(member), r.policy.Env.Name, c.SHA)
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(projectName), r.policy.Env.Name, c.SHA)
 			if err != nil {
 				return err
 			}
-			if m != nil && m.PR != nil && m.Approved == nil && len(m.Changed) > 0 && c.SHA != r.commit.SHA {
+			if m == nil || c.SHA == r.commit.SHA {
+				continue
+			}
+			if m.PR != nil && m.Approved == nil && len(m.Changed) > 0 {
 				r.addAuthors(applygates.AuthorsRule(m.Authors).Authors)
 			}
 		}

@@ -71,7 +71,8 @@ func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, bas
 	return candidates, err
 }
 
-// asMerged returns base with the pull request on top, which may revert those merges or begin to use their files.
+// asMerged returns the unapplied merges as they would be with the pull request merged on top, because it may revert
+// some of them, or begin to use their files.
 func (q PullQuestion) asMerged(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (_ rootstate.Span, err error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	if !slices.ContainsFunc(origin.Changed, func(root string) bool { return !origin.Nothing[root] }) { // no merge runs with it

@@ -88,14 +88,15 @@ func (r *restart) mainline() repository.Mainline {
 
 // records returns the environment's records in each project.
 func (r *restart) records(snap *ledger.Snapshot) (all []rootstate.Env) {
-	for _, member := range repository.MembersOf(r.bound) {
-		env, _ := repository.ReadEnv(snap, project.LedgerPrefix(member), r.env) // an apply reports an invalid record
+	for _, projectName := range repository.MembersOf(r.bound) {
+		env, _ := repository.ReadEnv(snap, project.LedgerPrefix(projectName), r.env) // an apply reports an invalid record
 		all = append(all, env)
 	}
 	return all
 }
 
-// deploysBranch rules out a branch that only claims the environment: the default branch must not assign it to another.
+// deploysBranch reports whether the environment really deploys this branch. Any branch can declare it, so the default
+// branch must not assign it to another.
 func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 	if !hasEnv(r.bound.Declaration, r.branch, r.env) {
 		return false, nil
@@ -146,8 +147,8 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 
 // knows reports whether the environment has recorded or applied a commit.
 func (r *restart) knows(commit string) (bool, error) {
-	for _, member := range repository.MembersOf(r.bound) {
-		applies, err := repository.ReadApplies(r.snap, project.LedgerPrefix(member), r.env, commit)
+	for _, projectName := range repository.MembersOf(r.bound) {
+		applies, err := repository.ReadApplies(r.snap, project.LedgerPrefix(projectName), r.env, commit)
 		if err != nil || len(applies) > 0 {
 			return err == nil, err
 		}
@@ -155,14 +156,15 @@ func (r *restart) knows(commit string) (bool, error) {
 	return isRecorded(r.snap, r.bound, project.Env{Name: r.env}, commit)
 }
 
-// files restarts every project, because their merges are recorded together. It returns none if another host was first.
+// files returns the records that restart the history in every workspace project, because their merges are recorded
+// together. It returns none if another host has already done so.
 func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []ledger.File, _ error) {
 	line := repository.SHAs(r.line)
 	if !slices.ContainsFunc(r.records(snap), func(env rootstate.Env) bool { return env.Missing(line) == r.missing }) {
 		return nil, nil
 	}
-	for _, member := range repository.MembersOf(r.bound) {
-		prefix := project.LedgerPrefix(member)
+	for _, projectName := range repository.MembersOf(r.bound) {
+		prefix := project.LedgerPrefix(projectName)
 		own, err := repository.EnvUpdate(prefix, r.env, func(snap *ledger.Snapshot, env *rootstate.Env) (_ []ledger.File, err error) {
 			rewrite.Rules, err = rulesBefore(snap, prefix, *env)
 			if err != nil {
@@ -179,7 +181,8 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 	return files, nil
 }
 
-// rulesBefore returns the commits whose rules held before a rewrite. Without stored rules, those are the deployed ones.
+// rulesBefore returns the commits whose approval settings were in force before a rewrite. If the ledger lists none,
+// those are the deployed commits.
 func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]string, error) {
 	if r := env.States.Rewrite; r != nil {
 		if m, err := repository.ReadMerge(snap, prefix, env.Name, r.Commit); err != nil || m == nil { // no record has replaced its rules
@@ -204,10 +207,10 @@ func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]str
 	return commits, nil
 }
 
-// rewriteOf returns the rewrite that an environment has not finished applying, or nil. Its projects share it.
+// rewriteOf returns the rewrite that an environment has not finished applying, or nil. All workspace projects share it.
 func rewriteOf(snap *ledger.Snapshot, b repository.Bound, env string) *record.Rewrite {
-	for _, member := range repository.MembersOf(b) {
-		records, _ := repository.ReadStates(snap, project.LedgerPrefix(member), env) // an apply reports an invalid record
+	for _, projectName := range repository.MembersOf(b) {
+		records, _ := repository.ReadStates(snap, project.LedgerPrefix(projectName), env) // an apply reports an invalid record
 		if r := records.States.Rewrite; r != nil {
 			return r
 		}
@@ -217,8 +220,8 @@ func rewriteOf(snap *ledger.Snapshot, b repository.Bound, env string) *record.Re
 
 // draftRewrite drafts the records of a rewrite's first landing. They have no plan, so they may concern every root.
 func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, reviewed bool) error {
-	for _, member := range repository.MembersOf(b) {
-		r.drafts = append(r.drafts, draftRecord{member: member, plan: StoredPlan{Status: string(report.Planned)}})
+	for _, projectName := range repository.MembersOf(b) {
+		r.drafts = append(r.drafts, draftRecord{projectName: projectName, plan: StoredPlan{Status: string(report.Planned)}})
 	}
 	if r.rewrite.Pushed == "" || !reviewed {
 		return nil

@@ -14,10 +14,12 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// policyAtBase returns the rules that the commit was merged under. A commit is not checked by its own rules,
-// and the apply checks the later ones. Where the base lacks the environment, tip holds beside the base's other rules.
+// policyAtBase returns the approval settings that the commit was merged under: those of its base, so that a commit
+// cannot loosen its own. The apply checks later ones. If the base lacks the environment, it returns tip tightened by
+// the base's other settings.
 func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip guards.Policy) (guards.Policy, error) {
-	p, site := tip, r.in.Site
+	p := tip
+	site := r.in.Site
 	if r.rewrite != nil { // its base may never have been the branch's tip
 		p.Env.DeclaredAt = r.commit.SHA
 		return p, nil
@@ -30,7 +32,9 @@ func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gu
 		p = guards.Beside(p, d)
 		for _, env := range d.EnvsOf(r.in.Branch, tip.Env.Name) {
 			if env.Name == tip.Env.Name {
-				env.Gate, env.RequireReview, env.ByRoot = cmp.Or(r.in.Gate, env.Gate), env.RequireReview || r.in.RequireReview, tip.Env.ByRoot
+				env.Gate = cmp.Or(r.in.Gate, env.Gate)
+				env.RequireReview = env.RequireReview || r.in.RequireReview
+				env.ByRoot = tip.Env.ByRoot
 				p = guards.PolicyOf(d, env)
 			}
 		}
@@ -43,22 +47,23 @@ func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gu
 func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, error) {
 	snap, err := r.in.Site.Snapshot(ctx)
 	p := r.policy
-	for _, member := range repository.MembersOf(b) {
+	for _, projectName := range repository.MembersOf(b) {
 		if err == nil {
-			p, err = guards.InForce(ctx, r.in.Site, snap, p, member)
+			p, err = guards.InForce(ctx, r.in.Site, snap, p, projectName)
 		}
 	}
 	return p.ReviewRules, err
 }
 
-// questionInForce is question with the earlier rules that still hold.
+// questionInForce is question, tightened with the earlier approval settings that still hold.
 func (r *recording) questionInForce(ctx context.Context, snap *ledger.Snapshot, d draftRecord) (_ PullQuestion, err error) {
 	own := *r
-	own.policy, err = guards.InForce(ctx, r.in.Site, snap, r.policy, d.member)
+	own.policy, err = guards.InForce(ctx, r.in.Site, snap, r.policy, d.projectName)
 	return own.question(d), err
 }
 
-// rulesWaivedBy returns the administrators who have waived every change to the rules in a pull request's plan.
+// rulesWaivedBy returns the administrators who have waived every change to owner rules, policies and approval settings
+// in a pull request's plan.
 func (r *recording) rulesWaivedBy(ctx context.Context, v pullVerdict) ([]string, error) {
 	waivers := slices.DeleteFunc(slices.Clone(v.facts.Lines), func(l gate.Record) bool { return l.Waives == "" })
 	if len(waivers) == 0 {
@@ -78,8 +83,9 @@ func approvesRules(m record.Merge) bool {
 	return m.ApprovedSources[project.RulesMember] != "" || len(m.RulesWaivedBy) > 0
 }
 
-// heldRules returns the commits whose rules hold after a merge, because their owners did not approve a change.
-// For the branch's tip, it also returns the files that store those rules and its own.
+// heldRules returns the commits whose approval settings stay in force after a merge, because their owners did not
+// approve a change to them. For the branch's tip, it also returns the ledger files that store those settings and its
+// own.
 func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (held []string, stored []ledger.File, _ error) {
 	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Member)
 	if err != nil {
@@ -105,23 +111,24 @@ func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, 
 	}
 	accepted, err := r.acceptsAdded(snap, m, rules.Rulebook[0], merged)
 	if accepted {
-		_, held = rules.Rulebook[1:].Changes(merged) // a reused name has its last rules there
+		_, held = rules.Rulebook[1:].Changes(merged) // an environment name that is used again keeps its last settings
 	}
 	return held, err
 }
 
-// RulesMoved reports whether a plan was checked by other rules than the environment has now.
+// RulesMoved reports whether a plan was checked against other policies and owner rules than the environment has now.
 func RulesMoved(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (bool, error) {
 	rules, err := repository.ReadRules(ctx, q.Site, snap, q.Policy.Env, q.Member)
 	return err == nil && rules.Key() != planning.OriginOf(q.Plan.Shown).Rules, err
 }
 
-// sameRules reports whether a pull request's plan can stand for its merge's. Planning again reports an error.
-func (r *recording) sameRules(ctx context.Context, member string, plan StoredPlan) bool {
+// sameRules reports whether a pull request's plan was checked against the current policies and owner rules. It is false
+// after an error, which planning again will report.
+func (r *recording) sameRules(ctx context.Context, projectName string, plan StoredPlan) bool {
 	snap, err := r.in.Site.Snapshot(ctx)
 	if err != nil {
 		return false
 	}
-	moved, err := RulesMoved(ctx, snap, r.question(draftRecord{member: member, plan: plan}))
+	moved, err := RulesMoved(ctx, snap, r.question(draftRecord{projectName: projectName, plan: plan}))
 	return err == nil && !moved
 }

@@ -34,33 +34,37 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	origin := planning.OriginOf(plan.Set.Shown())
 	next := note.ShownPlan{Digest: plan.Report.Digest, Sources: plan.Report.Sources, Head: origin.Head, Base: origin.Base}
 	for _, c := range comments {
-		// This is wider than the parser, which needs the name of the account that reads the comment.
+		// Match more widely than the command parser, which needs the bot's account name.
 		text := strings.ToLower(c.Body)
-		if !strings.HasPrefix(c.Body, repository.CommentMarker) && (strings.Contains(text, string(command.Approve)) || strings.Contains(text, string(command.Waive))) {
+		mayApprove := strings.Contains(text, string(command.Approve)) || strings.Contains(text, string(command.Waive))
+		if mayApprove && !strings.HasPrefix(c.Body, repository.CommentMarker) {
 			next.After = max(next.After, c.CreatedAt.Unix())
 		}
 	}
-	// No approval was written while these were shown.
+	// Drop the plans that no approval comment followed.
 	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
 }
 
-// ShownAmong returns the plans that chant's note has shown. While the setting changes, there may be a note of each form.
-func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) ([]note.ShownPlan, error) {
-	own, ownErr := NoteAmong(ctx, s, comments, env, member)
+// ShownAmong returns the plans that chant's note has shown. After a switch between separate and combined notes there
+// may be one of each, and the newer one counts.
+func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, projectName string) ([]note.ShownPlan, error) {
+	own, ownErr := NoteAmong(ctx, s, comments, env, projectName)
 	combined, err := OnlyWith(ctx, s, comments, note.PullMarker)
 	if err := errors.Join(ownErr, err); err != nil {
 		return nil, err
 	}
 	shown := note.ParseShown(own.Body)
-	if other := note.ParseShownIn(combined.Body, env, member); len(other) > 0 && (len(shown) == 0 || combined.Ref.ID > own.Ref.ID) {
+	other := note.ParseShownIn(combined.Body, env, projectName)
+	preferCombined := len(shown) == 0 || combined.Ref.ID > own.Ref.ID
+	if len(other) > 0 && preferCombined {
 		return other, nil
 	}
 	return shown, nil
 }
 
-// NoteAmong returns the note that an environment has of its own; see OnlyWith.
-func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) (forges.Comment, error) {
-	return OnlyWith(ctx, s, comments, project.NoteMarker(env, member))
+// NoteAmong returns an environment's separate note; see OnlyWith.
+func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, projectName string) (forges.Comment, error) {
+	return OnlyWith(ctx, s, comments, project.NoteMarker(env, projectName))
 }
 
 // OnlyWith returns the comment with a marker, or the zero Comment unless exactly one trusted comment has it.
@@ -79,7 +83,8 @@ func TrustedWith(ctx context.Context, s *repository.Site, comments []forges.Comm
 		if !strings.HasPrefix(c.Body, marker) {
 			continue
 		}
-		trusted, err := c.Author.Bot, error(nil)
+		var err error
+		trusted := c.Author.Bot
 		if !trusted {
 			trusted, err = repository.CanWrite(ctx, s, c.Author.Login)
 		}

@@ -23,7 +23,7 @@ func TestOutcomesSeparateUserErrorsFromPlannerErrors(t *testing.T) {
 	}
 	plannerErr, userError, hostErr := errors.New("no answer"), repository.Refusef("main.tf:1: ..."), &os.PathError{Op: "open", Path: "x", Err: os.ErrPermission}
 	d := draftRecord{}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": {}, "b": failed(plannerErr)}}); err != nil {
+	if err := d.noteFailures(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": {}, "b": failed(plannerErr)}}); err != nil {
 		t.Fatal(err)
 	}
 	want := draftRecord{uncertain: true, message: "b: no answer"}
@@ -31,10 +31,10 @@ func TestOutcomesSeparateUserErrorsFromPlannerErrors(t *testing.T) {
 		t.Errorf("outcomes (-want +got):\n%s", diff)
 	}
 	d = draftRecord{plan: StoredPlan{Status: string(report.PlanFailed)}}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(userError), "b": failed(plannerErr)}}); err != nil || d.uncertain {
+	if err := d.noteFailures(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(userError), "b": failed(plannerErr)}}); err != nil || d.uncertain {
 		t.Errorf("a user error was treated as uncertain: %+v, %v", d, err)
 	}
-	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(hostErr)}}); err == nil {
+	if err := d.noteFailures(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": failed(hostErr)}}); err == nil {
 		t.Error("a host failure was treated as a planner error")
 	}
 }

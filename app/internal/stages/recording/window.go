@@ -29,10 +29,12 @@ func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []g
 	}
 	tagged := green.TaggedSince(tags, since)
 	var commits []string
-	isGreen, waiting := green.Count(tags, repository.SHAs(line[:min(len(line), maxWaiting)])).Green, true
+	isGreen := green.Count(tags, repository.SHAs(line[:min(len(line), maxWaiting)])).Green
+	waiting := true
 	for i, c := range line {
 		waiting = waiting && i < maxWaiting && !isGreen[c.SHA]
-		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waiting && i == 0
+		waitingTip := waiting && i == 0
+		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waitingTip
 		if !due && waiting { // history from before the declaration waits for nothing
 			d, err := in.Site.Declaration(ctx, c.SHA)
 			if err != nil && repository.ForUser(err) == nil {
@@ -47,8 +49,8 @@ func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []g
 	return commits, tags, nil
 }
 
-// recentTags returns the tags of every commit that may be a candidate. Below a commit that was green
-// before since, a later tick has tagged only what was committed within its own window.
+// recentTags returns the tags of every commit that may be a candidate. It reads all tags down to a commit that was
+// tagged before since. Below that, only commits within one more window can have been tagged later.
 func (in TagInput) recentTags(ctx context.Context, line []git.Commit, since time.Time) ([]green.Tag, error) {
 	depth := 0
 	tags, err := repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {

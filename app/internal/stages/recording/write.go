@@ -28,7 +28,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 		out = nil
 		var files []ledger.File
 		for _, d := range r.drafts {
-			earlier, err := repository.ReadMerge(snap, project.LedgerPrefix(d.member), r.policy.Env.Name, r.commit.SHA)
+			earlier, err := repository.ReadMerge(snap, project.LedgerPrefix(d.projectName), r.policy.Env.Name, r.commit.SHA)
 			if err != nil {
 				return nil, err
 			}
@@ -101,7 +101,8 @@ func withoutPlan(m record.Merge, supplied bool) record.Merge {
 	return m
 }
 
-// asStored replaces each record whose approval the ledger did not get.
+// asStored replaces each record whose approval did not reach the ledger, because the forge refused its plan, with the
+// stored one.
 func (r *recording) asStored(ctx context.Context, records []record.Merge) ([]record.Merge, error) {
 	snap, err := r.in.Site.Ledger.Offline(ctx)
 	for i := 0; i < len(records) && err == nil; i++ {
@@ -114,13 +115,17 @@ func (r *recording) asStored(ctx context.Context, records []record.Merge) ([]rec
 	return records, err
 }
 
-// replaces reports whether a record is provisional, lacks its pull request, or has the wrong base.
+// replaces reports whether an earlier record must be written again: it is provisional, lacks its pull request, or has
+// the wrong base.
 func (r *recording) replaces(earlier record.Merge, d draftRecord) bool {
-	wrongBase := earlier.Base != r.base() && (r.merged || earlier.PR == nil)
-	return earlier.Provisional && !r.provisional(d) || earlier.Direct() && r.merged || wrongBase
+	nowFinal := earlier.Provisional && !r.provisional(d)
+	foundPull := earlier.Direct() && r.merged
+	knowsBase := r.merged || earlier.PR == nil
+	wrongBase := knowsBase && earlier.Base != r.base()
+	return nowFinal || foundPull || wrongBase
 }
 
-// files are a record and those of the earlier commits of its merge.
+// files returns the ledger file of a record, followed by those for the earlier commits of its merge.
 func (r *recording) files(m record.Merge) []ledger.File {
 	prefix := project.LedgerPrefix(m.Member)
 	files := []ledger.File{{Path: record.MergePath(prefix, m.Env, m.Commit), Content: m.JSON()}}
@@ -142,7 +147,7 @@ func (r *recording) question(d draftRecord) PullQuestion {
 		rule = nil
 	}
 	return PullQuestion{
-		Site: r.in.Site, Policy: r.policy, Member: d.member, Number: r.change.Number,
+		Site: r.in.Site, Policy: r.policy, Member: d.projectName, Number: r.change.Number,
 		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
 	}
 }
@@ -150,7 +155,7 @@ func (r *recording) question(d draftRecord) PullQuestion {
 // record returns one project's record, and the approved plan if the ledger lacks it.
 func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRecord, earlier *record.Merge) (record.Merge, []ledger.File, error) {
 	m := record.Merge{
-		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.member,
+		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.projectName,
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
 		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
@@ -162,7 +167,8 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if !r.merged {
 		return m, nil, nil
 	}
-	m.PR, m.Op = &r.change.Number, project.OpPull(r.change.Number, d.member)
+	m.PR = &r.change.Number
+	m.Op = project.OpPull(r.change.Number, d.projectName)
 	if login := r.change.MergedBy.Login; login != "" {
 		m.MergedBy = r.in.Site.Repo.Instance.Principal(login)
 	}
@@ -181,7 +187,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if err != nil {
 		return m, nil, err
 	}
-	// Later than every approval it was decided on, whichever clock runs ahead.
+	// The record must be later than every approval that it was decided on, even if their clocks ran ahead.
 	at, _ := gate.Stamp(v.facts.Lines, r.Now())
 	m.Timestamp = gate.Timestamp(at)
 	if earlier != nil {
@@ -201,8 +207,11 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		files, err := q.partlyApproved(snap, v.Partial)
 		return m, files, err
 	}
-	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
-	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
+	m.Approved = &v.Basis.PlanDigest
+	m.Sources = v.approved.Sources
+	m.Code = v.approved.Code
+	m.ApprovedSources = v.facts.Pull.Sources
+	m.ReliesOn = v.reliesOn
 	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // approved before the value was known
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
 	m.Downloads = v.facts.Pull.Downloads
@@ -216,8 +225,8 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	return m, files, err
 }
 
-// partlyApproved returns the files of the question's plan if it has part of a quorum, and the ledger lacks it. Those
-// approvals count at the green gate only with their plan.
+// partlyApproved returns the files of the plan if it has part of a quorum, and the ledger lacks it. Those approvals can
+// count after the merge only if their plan is stored.
 func (q PullQuestion) partlyApproved(snap *ledger.Snapshot, partial []gate.Record) ([]ledger.File, error) {
 	plan := q.Plan
 	if len(partial) == 0 || partial[0].Sources != plan.Shown.Hash() || guards.NotStored(snap, q.prefix(), plan.Document, plan.Shown) {
@@ -242,9 +251,12 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	q := r.question(d)
 	q.Who = nil // checked when the record is written
 	v, err := newestApproval(ctx, r.Stage, snap, q)
-	// Any other head has code that was never merged, and must not run in this job.
-	if a := v.Basis; err != nil || a == nil || a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+	if err != nil || v.Basis == nil {
 		return StoredPlan{}, err
+	}
+	// Any other head has code that was never merged, and must not run in this job.
+	if a := v.Basis; a.Head != r.change.Head || a.Base == r.base() || !git.IsCommitID(a.Base) {
+		return StoredPlan{}, nil
 	}
 	t := &tracer{Stage: r.Stage, PullQuestion: q, snap: snap, approval: *v.Basis}
 	if side, stored, err := t.approvedPlan(ctx); err != nil || stored || side.Sources != nil {
@@ -257,7 +269,7 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	defer os.RemoveAll(dir)
 	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
 		Site: site, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
-		Env: r.policy.Env.Name, Member: d.member, RootOnly: true, Dir: dir, Progress: r.in.Progress,
+		Env: r.policy.Env.Name, Member: d.projectName, RootOnly: true, Dir: dir, Progress: r.in.Progress,
 	})
 	if err != nil || len(plans) == 0 || plans[0].Set == nil {
 		return StoredPlan{}, err
