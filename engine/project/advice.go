@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// add is the advice to add a block to a file. The block starts at the top of the file, and capitals mark a value that chant does not know.
-// It has no spaces, so that a note shows it as one code span.
+// add returns the advice to add a block of JSON to a file. The block is written from the file's top level, with
+// capitals for values that the user must fill in. It has no spaces, so that a comment shows it as one code span.
 func add(file, block string) string { return "add to " + file + ": " + block }
 
-// jsonText also escapes backticks, so that no value can end a code span in Markdown.
+// jsonText quotes a string as JSON. It also escapes backticks, so that no value can end a code span in Markdown.
 func jsonText(s string) string {
 	text, _ := json.Marshal(s) //nolint:errchkjson // a string always encodes
 	return strings.ReplaceAll(string(text), "`", `\u0060`)

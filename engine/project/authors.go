@@ -11,7 +11,7 @@ import (
 // ToolAuthor marks an address in x-bot.authors that belongs to no person.
 const ToolAuthor = "tool"
 
-// AuthorsSetting names x-bot.authors among a plan's changes to rules.
+// AuthorsSetting is the name under which a plan lists a change to x-bot.authors.
 const AuthorsSetting = "authors"
 
 // addressPattern allows an address without a domain, because git does.
@@ -57,7 +57,8 @@ func showAuthors(s approvalSettings) string {
 	return cmp.Or(strings.Join(entries, ", "), "none")
 }
 
-// moreAuthors reports a new or changed entry. Either may let the address's real owner approve.
+// moreAuthors reports whether x-bot.authors has a new or changed entry. Either could let a commit's real author approve
+// it.
 func moreAuthors(old, now approvalSettings) bool {
 	for address, who := range now.authors {
 		if old.authors[address] != who {

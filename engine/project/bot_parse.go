@@ -12,13 +12,12 @@ import (
 // DefaultGate is the gate of an env that names none.
 const DefaultGate = "pr-apply"
 
-// defaultComponents are the globs of components when x-bot.components is absent.
-// The caller gets a list of its own.
+// defaultComponents returns a new slice of the globs that find component files if x-bot.components is absent.
 func defaultComponents() []string {
 	return []string{"**/*.component.json", "**/*.component.jsonc", "**/*.component.yaml", "**/*.component.yml"}
 }
 
-// bot reads x-bot, closed.
+// bot reads the x-bot block, and refuses unknown fields.
 func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
@@ -117,8 +116,8 @@ func (r *reader) env(n *Node, field string, defaults Env, green *Green) (Env, bo
 	return e, true
 }
 
-// judged refuses an apply on merge that could never start: only commits of
-// ci.green's branch go green.
+// judged refuses applyOnMerge in an environment whose branch is not that of ci.green. No commit there would ever pass
+// its checks, so no apply could start.
 func (r *reader) judged(o object, e Env, green *Green) {
 	switch {
 	case !e.ApplyOnMerge:
@@ -176,9 +175,8 @@ func (r *reader) vars(o object) map[string]digest.Value {
 	return vars
 }
 
-// distinct refuses an env named twice and two envs on one branch with one gate:
-// an approval of one would read as one of the other. An empty branch is any
-// branch.
+// distinct refuses two environments with one name, or with the same branch and gate, because an approval for one would
+// count for the other. An empty branch matches any.
 func (r *reader) distinct(before []Env, e Env, field string) {
 	for _, other := range before {
 		if other.Name == e.Name && e.Name != "" {

@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// CentralRule is what one entry of the server's rules requires of an environment. No declaration can change it.
+// CentralRule is what one entry of `rules` in the server's settings requires of an environment. A repository cannot
+// change it.
 type CentralRule struct {
 	Name    string `json:"name"`
 	Contact string `json:"contact"`
-	// WarnOnly rules are shown, and decide nothing.
+	// WarnOnly makes the requirements visible without enforcing them.
 	WarnOnly bool `json:"warnOnly,omitempty"`
 
 	MinApprovals      int  `json:"minApprovals,omitempty"`
@@ -21,11 +22,11 @@ type CentralRule struct {
 	// Policy is the hash of the policy's files and options, or "". Only WaivedBy can waive its denials.
 	Policy   string   `json:"policy,omitempty"`
 	WaivedBy []string `json:"waivedBy,omitempty"`
-	// Signers are the keys whose approvals count without the forge.
+	// Signers are the keys whose signed approvals count although the forge does not confirm them.
 	Signers []Signer `json:"signers,omitempty"`
 }
 
-// Requires lists the rule's requirements as a phrase. people writes a list of people and teams.
+// Requires lists the central rule's requirements as a phrase. people formats a list of users and teams.
 func (c CentralRule) Requires(people func([]string) string) string {
 	var parts []string
 	add := func(required bool, part string) {

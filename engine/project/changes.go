@@ -60,7 +60,8 @@ func (p Project) RootsChangedSince(before Project) []string {
 	})
 }
 
-// effective returns a root with what it inherits, and without its place in a file or a run.
+// effective returns a root's settings with the inherited ones filled in, and without the fields that only say where it
+// was declared or when it runs.
 func (p Project) effective(name string) Root {
 	root := p.Roots[name]
 	root.Dir, root.File, root.Line = path.Join(p.Dir, root.Dir), "", 0

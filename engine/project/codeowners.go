@@ -20,7 +20,7 @@ type CodeOwners struct {
 	sum     string // of the content
 	entries []ownersEntry
 	index   map[string][]int // see indexEntries
-	// unusable are the lines that do not do what they seem to.
+	// unusable are the warnings about lines that do not do what they seem to.
 	unusable Problems
 }
 
@@ -50,7 +50,8 @@ var (
 	sectionLine = regexp.MustCompile(`^(\^?)(\[[^\]]+\])(?:\[(\d+)\])?(\s.*)?$`)
 	patternLine = regexp.MustCompile(`^(!?)((?:\\.|\S)+)(.*)$`)
 	ownerName   = regexp.MustCompile(`^@[\w.-]+(/[\w.-]+)*$`)
-	// likeExpression leaves out the dotfiles of the top directory and of all directories, and names such as main.*.
+	// likeExpression matches a glob that looks like a regular expression. It does not match the common globs for dotfiles,
+	// or names such as main.*.
 	likeExpression = regexp.MustCompile(`^\^|\$$|\(.*\|.*\)|[^/*]/\.[*+]$`)
 )
 
@@ -109,7 +110,8 @@ const maxExpressions = 2_000_000
 
 var repeatCount = regexp.MustCompile(`(\d+),?\}`)
 
-// expandedSize assumes that every repetition covers the whole expression. Go refuses more than 1000 copies.
+// expandedSize estimates from above how large a regular expression is once its repetitions are written out. Go refuses
+// more than 1000 copies.
 func expandedSize(expression string) int {
 	const most = 1000
 	copies := 1
@@ -135,7 +137,7 @@ func (c *CodeOwners) warn(line int, next, format string, args ...any) {
 	}
 }
 
-// plainLine returns a line as it looks, without the invisible characters that pasting brings. A comment is "".
+// plainLine strips the invisible characters that pasting can bring into a line. It returns "" for a comment.
 func (c *CodeOwners) plainLine(number int, line string) string {
 	var odd rune
 	line = strings.TrimSpace(strings.Map(func(r rune) rune {
@@ -158,7 +160,7 @@ func (c *CodeOwners) plainLine(number int, line string) string {
 	return line
 }
 
-// addSection makes a section required everywhere if one of its headings is.
+// addSection adds a GitLab section. If any heading of that name is required, the whole section is.
 func (c *CodeOwners) addSection(section *ownersEntry) {
 	for i := range c.entries {
 		if e := &c.entries[i]; e.Section == section.Section {
@@ -177,7 +179,7 @@ func (c *CodeOwners) ownersIn(line int, text string) []string {
 	return owners
 }
 
-// usable warns about a line that can have no effect.
+// usable reports whether a line can have an effect, and records a warning if not.
 func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 	switch {
 	case c.Regexp && len(e.Owners) == 0:
@@ -209,8 +211,9 @@ func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 // ofRoot returns the owners of a directory's main.tf, whether or not that exists.
 func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(dir, "main.tf")) }
 
-// of returns the lines that each need one of their owners for a file: every matching regular expression, or the
-// last matching glob of each section. A line in the wrong case adds its owners, and never replaces others.
+// of returns the lines that apply to a file, each of which needs the approval of one of its owners: every matching
+// regular expression, or the last matching glob of each section. A line that matches only if case is ignored adds its
+// owners, and never replaces others.
 func (c *CodeOwners) of(file string) []ownersEntry {
 	var exact, anyCase []ownersEntry
 	for _, at := range c.candidates(file) {
@@ -229,7 +232,7 @@ func (c *CodeOwners) of(file string) []ownersEntry {
 	return withDistinctOwners(slices.Concat(lastOfEachSection(exact), lastOfEachSection(anyCase)))
 }
 
-// lastOfEachSection leaves out a section that has an exclusion.
+// lastOfEachSection returns the last matching line of each section, except in a section that excludes the file.
 func lastOfEachSection(matching []ownersEntry) (last []ownersEntry) {
 	for _, e := range matching {
 		switch i := slices.IndexFunc(last, func(other ownersEntry) bool { return other.Section == e.Section }); {
@@ -254,7 +257,8 @@ func withDistinctOwners(entries []ownersEntry) (distinct []ownersEntry) {
 	return distinct
 }
 
-// matchesInAnyCase is false for an exclusion, which would exempt more files.
+// matchesInAnyCase reports whether a line matches a file if case is ignored. It is false for an exclusion, because that
+// would exempt more files from review.
 func (c *CodeOwners) matchesInAnyCase(e ownersEntry, file string) bool {
 	switch {
 	case e.negated:

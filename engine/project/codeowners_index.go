@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// indexEntries files each entry under the rarest name that a matching path must contain, or under "" if there is none.
-// The names are in lower case.
+// indexEntries indexes each entry by the rarest path segment that a matching path must contain, in lower case, or by ""
+// if there is none.
 func indexEntries(entries []ownersEntry) map[string][]int {
 	uses := map[string]int{}
 	for _, e := range entries {

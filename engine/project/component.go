@@ -16,14 +16,13 @@ type Component struct {
 	Line      int
 	Node      *Node // as authored; nil for a component made in memory
 
-	// Excluded says why the component is not part of the environment at hand. Disabled is
-	// set with it.
+	// Excluded says why the component is not part of the current environment. Disabled is set with it.
 	Excluded string
-	// Plain says that the component is implied by a root. File is then the config.
+	// Plain reports that the component has no file of its own, and is implied by a root. File is then the config file.
 	Plain bool
-	// Env is that of its roots, or "".
+	// Env is the environment that its roots name, or "".
 	Env string
-	// Order is that of its roots. A dependency can raise it; see graph.Orders.
+	// Order is the order setting of its roots. A dependency can raise it; see graph.Orders.
 	Order int
 
 	refs []Read
@@ -38,8 +37,8 @@ type DeployPhase struct {
 	Line      int
 }
 
-// Step is a capability step, a gate (Kind "gate", Gate set) or a nested phase
-// (Kind "", Phase set).
+// Step is one entry of a phase: a step that deploys something, a gate (Kind is "gate" and Gate is set), or a nested
+// phase (Kind is "" and Phase is set).
 type Step struct {
 	Kind  string
 	Input *Node // the step as authored, kind included
@@ -49,7 +48,7 @@ type Step struct {
 	Line  int
 }
 
-// GateStep waits for an approval; the op is the component's name.
+// GateStep is a step that waits for an approval. Approvals name it by the component and the gate.
 type GateStep struct {
 	Name        string
 	Timeout     time.Duration // 48 h unless given

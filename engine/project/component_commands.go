@@ -21,8 +21,8 @@ type Command struct {
 
 var shellVariable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// Command reads a command step. ParseComponent does not, because it has to accept the commits
-// from when any fields were allowed. The error is Problems.
+// Command parses the fields of a command step. ParseComponent leaves them unchecked, because it must still accept old
+// commits in which any field was allowed. The error is Problems.
 func (s Step) Command() (Command, error) {
 	r := &reader{code: CodeComponentInvalid, file: s.File}
 	o, ok := r.object(s.Input, CommandKind, false, "kind", "name", "run", "env", "watch", "timeout")
@@ -59,7 +59,7 @@ func (s Step) Command() (Command, error) {
 // IsCommand reports whether the step runs a shell command.
 func (s Step) IsCommand() bool { return s.Kind == CommandKind }
 
-// onlyCommands returns phases without their other steps, and without those that this leaves empty.
+// onlyCommands returns the phases with only their command steps, and drops those that become empty.
 func onlyCommands(phases []DeployPhase) (kept []DeployPhase) {
 	for _, p := range phases {
 		var steps []Step
@@ -86,7 +86,8 @@ func (c *Component) Verifies(s Step) bool {
 	return slices.ContainsFunc(flatten(nil, c.Verify), func(v Step) bool { return v.Input == s.Input })
 }
 
-// commandMember names a command after its component, and numbers those that would share a name.
+// commandMember returns a command step's name in a plan. It is derived from the component's, with a number if several
+// would share it.
 func (c *Component) commandMember(s Step) string {
 	label := func(s Step) string {
 		if name := cmp.Or(s.Input.Get("name"), &Node{}).Text; componentPattern.MatchString(name) {

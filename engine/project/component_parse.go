@@ -54,7 +54,7 @@ func badDependency(of string) func(string) string {
 	}
 }
 
-// metadata checks the fields chant reads and we only pass by.
+// metadata validates the descriptive fields of a component, which this program does not use.
 func (r *reader) metadata(o object) {
 	o.text("$schema")
 	if v := o.text("contractVersion"); v != "" && v != contractVersion {
@@ -130,8 +130,7 @@ func (r *reader) steps(o object, name string) []Step {
 	return steps
 }
 
-// step reads a capability step, a gate or a nested phase, told apart by kind
-// and phase.
+// step reads a deploying step, a gate or a nested phase. The fields "kind" and "phase" tell them apart.
 func (r *reader) step(n *Node, field string) (Step, bool) {
 	if !r.is(n, Object, field) {
 		return Step{}, false
@@ -184,8 +183,8 @@ func (r *reader) gate(n *Node, field string) *GateStep {
 	return g
 }
 
-// terraformStep checks a terraform-apply step. It is closed: a misspelt "vars"
-// would plan without them.
+// terraformStep checks a terraform-apply step. It refuses unknown fields, because a misspelt "vars" would plan without
+// the variables.
 func (r *reader) terraformStep(n *Node, field string) bool {
 	o, ok := r.object(n, field, false, "kind", "root", "vars", "dir", "cwd", "noRollback")
 	if !ok {

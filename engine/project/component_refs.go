@@ -21,8 +21,7 @@ func flatten(into []Step, phases []DeployPhase) []Step {
 	return into
 }
 
-// PhaseOf returns the name of the phase in which Steps()[index] stands, "" when
-// there is no such step.
+// PhaseOf returns the name of the phase that contains Steps()[index], or "" if there is no such step.
 func (c *Component) PhaseOf(index int) string {
 	var names []string
 	var walk func(phases []DeployPhase)

@@ -1,7 +1,6 @@
 package project
 
-// Config is chant.config.json or .yaml; only its terraform block is ours, keys
-// of other lexicons are left alone.
+// Config is chant.config.json or .yaml. Only its terraform block is read. Other keys belong to other tools.
 type Config struct {
 	Terraform *Terraform // nil when not declared
 	File      string
@@ -17,11 +16,11 @@ type Terraform struct {
 	PlainRoots bool
 	// Abandon lists removed roots whose resources stay in place.
 	Abandon []string
-	// Exclude has globs of paths that are no roots.
+	// Exclude has globs of paths that must not be taken for roots.
 	Exclude []string
-	// Rules add to Roots when they are expanded.
+	// Rules are the root rules: patterns that Config.Expand turns into further Roots.
 	Rules []RootRule
-	// Expansion is nil until they are.
+	// Expansion is nil until Config.Expand has run.
 	Expansion *Expansion
 }
 
@@ -48,23 +47,23 @@ type Root struct {
 	Volatile []string `json:"volatile,omitempty"`
 	// BackendFiles are relative to Dir. Loading merges them into BackendConfig.
 	BackendFiles []string `json:"backendFiles,omitempty"`
-	// DependsOn lists the components that a plain root applies after.
+	// DependsOn lists the components that this root applies after, if it has no component file.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// Order makes the root wait for those of a lower order in the same run. It selects nothing.
+	// Order makes the root wait for those of a lower order in the same run. Unlike DependsOn, it adds no root to a plan.
 	Order int `json:"order,omitempty"`
 	// Parallelism is Terraform's -parallelism for its plans and applies; 0 is the default.
 	Parallelism int `json:"parallelism,omitempty"`
 	// Hooks prepare the root's files. Each call of a driver then needs a fresh worktree.
 	Hooks Hooks `json:"hooks,omitzero"`
-	// Plain says that the root's component is implied by PlainRoots.
+	// Plain reports that the root has no component file, and gets an implied component.
 	Plain bool `json:"plain,omitempty"`
 	// Env is the root's only environment. If it is empty, the environments' components decide.
 	Env string `json:"env,omitempty"`
-	// Vars is the object of a plain root's Terraform variables, or nil.
+	// Vars is the object with the Terraform variables of a root without a component file, or nil.
 	Vars *Node `json:"-"`
 	// EnvVars are set for each of the root's programs. They are not secret.
 	EnvVars map[string]string `json:"envVars,omitempty"`
-	// Guess lists the settings that nobody has confirmed.
+	// Guess lists the settings that `chant init` guessed, and that nobody has confirmed yet.
 	Guess  []string `json:"guess,omitempty"`
 	Origin Origin   `json:"origin,omitzero"`
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// ParseConfig reads chant.config.json or .yaml: the terraform block strictly,
-// other keys not at all. The error is Problems.
+// ParseConfig reads the terraform block of chant.config.json or .yaml strictly, and ignores other keys. The error is
+// Problems.
 func ParseConfig(n *Node) (*Config, error) {
 	if n == nil {
 		return nil, Problems{{Code: CodeConfigInvalid, Message: "the config is empty"}}
@@ -25,8 +25,7 @@ func ParseConfig(n *Node) (*Config, error) {
 	return c, nil
 }
 
-// nearTerraform refuses a misspelt terraform block, which would drop every root
-// in silence.
+// nearTerraform refuses a key that looks like a misspelt "terraform", which would silently drop every root.
 func (r *reader) nearTerraform(n *Node) {
 	for _, f := range n.Fields {
 		if f.Name != "terraform" && editDistance(strings.ToLower(f.Name), "terraform") <= 2 {
@@ -141,7 +140,8 @@ func badRootFile(file string) string {
 
 var exactVersion = regexp.MustCompile(`^\d+\.\d+\.\d+(-[0-9A-Za-z.]+)?$`)
 
-// badWatch allows leading "../", since a project may read files beside it.
+// badWatch says what is wrong with a glob in watch, or returns "". It allows a leading "../", because a project may
+// read files beside it.
 func badWatch(glob string) string {
 	for strings.HasPrefix(glob, "../") {
 		glob = glob[len("../"):]

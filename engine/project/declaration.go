@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Reader is the version of the workspace read contract this program implements;
-// a declaration whose minReader is newer is refused (reader-too-old).
+// Reader is the version of the workspace format that this program reads. A declaration with a newer minReader is
+// refused.
 const Reader = "0.124.0"
 
 // Declaration is chant.workspace.json or .jsonc.
@@ -21,17 +21,18 @@ type Declaration struct {
 	ReviewRules bool      // security: ["review-rules"]
 	Bot         *Bot      // x-bot; nil when not declared
 	File        string
-	// DefaultBranch is the repository's, for envs that name no branch. It is not
-	// declared: who reads a declaration fills it in where it is known.
+	// DefaultBranch is the repository's default branch, for environments that name none. It is not in the file: the caller
+	// fills it in if it is known.
 	DefaultBranch string
 	// OnServer reports that a server has read the declaration.
 	OnServer bool
-	// Commit is the one that it was read from, if any. Policies and owners are enforced only with it.
+	// Commit is the commit that the declaration was read from, if any. Policies and owner rules are enforced only if it is
+	// set.
 	Commit string
 }
 
-// WorkspaceMember is one member of the workspace. Dir is slash-separated,
-// relative to the workspace, "." for the root member.
+// WorkspaceMember is an entry of the workspace file's "members". Dir is slash-separated and relative to the workspace,
+// and is "." for the top directory.
 type WorkspaceMember struct {
 	Name    string
 	Dir     string
@@ -40,7 +41,7 @@ type WorkspaceMember struct {
 	Line    int
 }
 
-// Green is ci.green: what a commit must pass.
+// Green is ci.green: the checks that a commit must pass before it is applied.
 type Green struct {
 	Branch  string
 	Window  time.Duration
@@ -57,7 +58,7 @@ type Phase struct {
 	SkippedPass bool // a skipped run passes
 }
 
-// Identity is who may approve.
+// Identity is the identity block, which says how approvers must prove who they are.
 type Identity struct {
 	Attribution string              `json:"attribution"` // "any" or "identified"
 	Gates       map[string]GateRule `json:"gates"`
@@ -67,15 +68,15 @@ type Identity struct {
 	Named       []string `json:"named,omitempty"`
 }
 
-// GateRule: only sealed approvals of this class count; an empty class is any
-// listed signer.
+// GateRule is an entry of identity.gates. At that gate, only approvals signed by a signer of the class count. An empty
+// class allows any listed signer.
 type GateRule struct {
 	Class string `json:"class,omitempty"`
 	// CommandLine says that only a command's flag names the gate.
 	CommandLine bool `json:"commandLine,omitempty"`
 }
 
-// Bot is x-bot, defaults filled.
+// Bot is the x-bot block, with defaults filled in.
 type Bot struct {
 	Envs       []Env
 	Tick       bool
@@ -87,20 +88,22 @@ type Bot struct {
 	GitLabTagPipelines *bool
 	// GreenTagRetention is how long green tags stay. Zero keeps them all.
 	GreenTagRetention time.Duration
-	// Rules are the owners and the policies.
+	// Rules are the owner rules and the policies.
 	Rules []Rule
 	// Authors maps lower-case commit addresses to a principal or ToolAuthor.
 	Authors map[string]string
-	// HasDefaults reports that x-bot.defaults is declared. Envs have its values already.
+	// HasDefaults reports that x-bot.defaults is declared. Its values are already merged into Envs.
 	HasDefaults bool
 	// CombinedNote is "note": "combined".
 	CombinedNote bool
 }
 
-// Combined says what a server gives a pull request once, instead of once for each environment and project.
+// Combined says whether a server posts one comment, and one set of statuses, for a whole pull request instead of one
+// for each environment and workspace project.
 type Combined struct {
 	Note bool `json:"note,omitempty"`
-	// Statuses is false if an environment runs in CI, because its jobs read the status of each other one.
+	// Statuses is false if an environment runs in CI, because its jobs read the separate statuses of the other
+	// environments.
 	Statuses bool `json:"statuses,omitempty"`
 }
 
@@ -113,8 +116,8 @@ type PlanPolicy struct {
 	TrustedBots []string
 }
 
-// Env is one environment, defaults filled. Branch is empty only in a workspace
-// without ci.green whose default branch is not known: then any target branch.
+// Env is one environment, with defaults filled in. Branch is empty only without ci.green and a known default branch,
+// and then matches any target branch.
 type Env struct {
 	Name            string `json:"name"`
 	Branch          string `json:"branch"`
@@ -128,7 +131,8 @@ type Env struct {
 	// Approvers is who may approve: principals ("github:alice") and teams
 	// ("github:@org/team"), lower-case. Nil is anyone with write permission.
 	Approvers []string `json:"approvers"`
-	// AlsoApprovers are further lists an approver must be on as well, while earlier rules hold.
+	// AlsoApprovers are further lists that an approver must be on too. They come from earlier declarations that are still
+	// in force.
 	AlsoApprovers [][]string              `json:"alsoApprovers"`
 	MinApprovals  int                     `json:"minApprovals"`
 	Vars          map[string]digest.Value `json:"vars"` // what $env.<name> reads
@@ -140,18 +144,21 @@ type Env struct {
 	// After names the environments that apply each change first, and Wait is the time after those.
 	After EnvNames      `json:"after,omitempty"`
 	Wait  time.Duration `json:"wait,omitempty"`
-	// MergeApproves is "minApprovals": 0. Without it, 0 counts as 1.
+	// MergeApproves is "minApprovals": 0, under which merging a pull request approves its plan. Without it, a MinApprovals
+	// of 0 means 1.
 	MergeApproves bool `json:"mergeApproves,omitempty"`
-	// DeclaredAt is the Commit of its declaration, which has its policies and owners.
+	// DeclaredAt is the commit of the declaration that has the environment's policies and owner rules.
 	DeclaredAt string `json:"declaredAt,omitempty"`
-	// OnServer reports that a server decides its gates, where a new key lets someone approve who could not before.
+	// OnServer reports that a server decides the environment's gates. There, adding a signing key lets someone approve who
+	// could not before.
 	OnServer bool `json:"onServer,omitempty"`
-	// Rules are as declared. A gate decides by a Rulebook, which also has earlier ones.
+	// Rules are the declared owner rules and policies. A gate decides by a Rulebook, which also has earlier ones that are
+	// still in force.
 	Rules []Rule `json:"-"`
-	// DeclaredIn is the file of its declaration. A stored environment lacks it.
+	// DeclaredIn is the name of the declaration's file. It is lost when an environment is stored.
 	DeclaredIn string `json:"-"`
 	// Combined is the same in every environment of a declaration.
 	Combined Combined `json:"-"`
-	// Central are the server's rules that hold here. The other settings include what they require.
+	// Central are the central rules that apply here. The other fields already include what they require.
 	Central []CentralRule `json:"central,omitempty"`
 }

@@ -8,19 +8,18 @@ import (
 	"strings"
 )
 
-// identityReader is the first reader that knows the identity block; a declaration
-// with one must ask for it, or an older reader would approve without the rule.
+// identityReader is the first Reader version that knows the identity block. A declaration with that block must require
+// it, or an older program would ignore the block and accept unsigned approvals.
 const identityReader = "0.102.0"
 
-// Bounds on what is compared pair by pair.
+// Limits on the lists whose items are compared pair by pair.
 const (
 	maxMembers = 1000
 	maxEnvs    = 100
 )
 
-// ParseDeclaration reads chant.workspace.json, strictly. The error is Problems
-// with every fault found; a declaration for a newer reader yields that one
-// alone.
+// ParseDeclaration reads chant.workspace.json strictly. The error is Problems, with every fault found. If the file
+// needs a newer reader, that is the only one reported.
 func ParseDeclaration(n *Node) (*Declaration, error) {
 	if n == nil {
 		return nil, Problems{{Code: CodeUnparseable, Message: "the declaration is empty"}}
@@ -70,8 +69,8 @@ func (r *reader) tooOld(n *Node) error {
 		Next:    "upgrade chant"}}
 }
 
-// nearBot refuses a misspelt x-bot: any x-... field is allowed, so a typo would
-// drop every rule it holds in silence.
+// nearBot refuses a key that looks like a misspelt "x-bot". Any x-... key is allowed, so a typo would silently drop all
+// approval settings.
 func (r *reader) nearBot(n *Node) {
 	for _, f := range n.Fields {
 		if f.Name != "x-bot" && strings.HasPrefix(f.Name, "x-") && editDistance(strings.ToLower(f.Name), "x-bot") <= 1 {
@@ -131,8 +130,8 @@ func (r *reader) member(n *Node, field string) (WorkspaceMember, bool) {
 	return m, true
 }
 
-// placement checks where a member lies: inside the workspace, and never inside
-// another member save the root one.
+// placement checks that a workspace project lies inside the workspace, and not inside another one except the top
+// directory.
 func (r *reader) placement(before []WorkspaceMember, m *WorkspaceMember, field string) {
 	r.code = CodePlacement
 	defer func() { r.code = CodeInvalid }()
@@ -155,7 +154,7 @@ func (r *reader) placement(before []WorkspaceMember, m *WorkspaceMember, field s
 	}
 }
 
-// inside tells whether cleaned directory a lies below or at b.
+// inside reports whether the cleaned directory a is b or lies below it.
 func inside(a, b string) bool {
 	return b == "." || a == b || strings.HasPrefix(a, b+"/")
 }

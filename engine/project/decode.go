@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// reader collects the problems of one file, so that a person sees all of them
-// at once.
+// reader collects the problems of one file, so that the user sees all of them at once.
 type reader struct {
 	code     string
 	file     string
@@ -25,7 +24,7 @@ func (r *reader) fail(line int, field, next, format string, args ...any) {
 		Message: clip(fmt.Sprintf(format, args...)), Next: clip(next)})
 }
 
-// clip bounds what a hostile value can put into a message.
+// clip shortens a value for a message, so that a hostile file cannot flood it.
 func clip(s string) string {
 	const most = 400
 	if len(s) <= most {
@@ -34,8 +33,8 @@ func clip(s string) string {
 	return strings.ToValidUTF8(s[:most], "") + "..."
 }
 
-// is reports a value of the wrong kind. The node may be nil: a missing value is
-// reported by whoever requires it.
+// is reports whether a node has the given kind, and records a problem if it has another. A nil node is no problem here:
+// whoever requires the value reports it.
 func (r *reader) is(n *Node, kind Kind, field string) bool {
 	if n == nil {
 		return false
@@ -47,15 +46,14 @@ func (r *reader) is(n *Node, kind Kind, field string) bool {
 	return true
 }
 
-// object is a closed object being read.
+// object is a JSON object that is being read, and that may have only known fields.
 type object struct {
 	r    *reader
 	node *Node
 	path string
 }
 
-// object reads n as an object with only the known fields; names of extensions
-// (x-...) pass where extensions is set.
+// object reads n as an object with only the known fields. With extensions, names that start with "x-" are allowed too.
 func (r *reader) object(n *Node, path string, extensions bool, known ...string) (object, bool) {
 	if !r.is(n, Object, path) {
 		return object{}, false
@@ -84,7 +82,7 @@ func (o object) field(name string) string { return join(o.path, name) }
 
 func (o object) has(name string) bool { return o.node.Get(name) != nil }
 
-// line of a field, else of the object.
+// line returns the line of a field, or that of the object if the field is absent.
 func (o object) line(name string) int {
 	if n := o.node.Get(name); n != nil {
 		return n.Line
@@ -128,7 +126,7 @@ func (o object) name(name string, pattern *regexp.Regexp, what string) string {
 	return s
 }
 
-// requiredName is name of a field that must be there.
+// requiredName is like name, for a field that must be present.
 func (o object) requiredName(name string, pattern *regexp.Regexp, what string) string {
 	if o.required(name, "use "+what) == nil {
 		return ""
@@ -136,7 +134,7 @@ func (o object) requiredName(name string, pattern *regexp.Regexp, what string) s
 	return o.name(name, pattern, what)
 }
 
-// oneOf reads an optional word out of a list whose first is the default.
+// oneOf reads an optional string that must be one of words. The first is the default.
 func (o object) oneOf(name string, words ...string) string {
 	s := o.text(name)
 	if s == "" {
@@ -161,7 +159,7 @@ func (o object) boolean(name string, otherwise bool) bool {
 	return n.Bool
 }
 
-// count reads an optional whole number of at least least.
+// count reads an optional integer that must not be below least.
 func (o object) count(name string, otherwise, least int) int {
 	n := o.node.Get(name)
 	if n == nil || !o.r.is(n, Number, o.field(name)) {
@@ -184,7 +182,7 @@ func (o object) list(name string) []*Node {
 	return n.Items
 }
 
-// fewer is list with a bound, for items that are compared with each other.
+// fewer is like list, but limits the number of items, because they are compared pair by pair.
 func (o object) fewer(name string, most int) []*Node {
 	items := o.list(name)
 	if len(items) > most {
@@ -194,8 +192,7 @@ func (o object) fewer(name string, most int) []*Node {
 	return items
 }
 
-// words reads an optional list of distinct strings; check returns what to do
-// about a bad one, "" when it is fine.
+// words reads an optional list of distinct strings. check returns advice for a bad one, or "".
 func (o object) words(name string, check func(string) string) []string {
 	var words []string
 	seen := map[string]bool{}
@@ -217,7 +214,7 @@ func (o object) words(name string, check func(string) string) []string {
 	return words
 }
 
-// nonEmpty reports an array that is there and has no items.
+// nonEmpty records a problem if an array is present but empty.
 func (o object) nonEmpty(name, next string) {
 	if n := o.node.Get(name); n != nil && n.Kind == Array && len(n.Items) == 0 {
 		o.fail(name, next, "must have at least one item")

@@ -48,8 +48,8 @@ func (r *reader) override(e Env, o object) Env {
 	return e
 }
 
-// derive fills in what follows from the name. The gate does not depend on other environments,
-// so that adding one voids no approval.
+// derive fills in the settings that default from the environment's name. The gate's name does not depend on other
+// environments, so that adding one voids no approval.
 func (e *Env) derive(alone bool) {
 	e.Gate = cmp.Or(e.Gate, DefaultGate+"-"+e.Name)
 	if e.Components == nil && !alone {
@@ -57,8 +57,8 @@ func (e *Env) derive(alone bool) {
 	}
 }
 
-// checkEarlierApply refuses to wait for an environment whose applies are off only by inheritance.
-// That happens when a team turns them on in the wrong order.
+// checkEarlierApply refuses an environment that waits for one whose applies are off only by inheritance. That happens
+// when a team turns them on in the wrong order.
 func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	for i, e := range envs {
 		for _, name := range e.After {
@@ -72,14 +72,16 @@ func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	}
 }
 
-// checkDerivedGates refuses a signing rule that misses every gate because their names are derived.
+// checkDerivedGates refuses an entry of identity.gates that matches no gate because the gates' names are derived from
+// their environments.
 func (r *reader) checkDerivedGates(d *Declaration, identity *Node) {
 	if d.HasEnvs() && d.Bot.HasDefaults && slices.Contains(sharedGates(d.Identity, d.Bot.Envs), DefaultGate) {
 		r.fail(identity.Line, "identity.gates."+DefaultGate, fmt.Sprintf("name each environment's gate, such as %q", d.Bot.Envs[0].Gate), "no environment has this gate")
 	}
 }
 
-// ambiguousEnv refuses a component that the derived lists of two environments match, as those of prod and prod-eu can.
+// ambiguousEnv refuses a component that matches the default component lists of two environments, as can happen with
+// prod and prod-eu.
 func (d *Declaration) ambiguousEnv(c *Component) Problems {
 	if !d.HasEnvs() || !d.Bot.HasDefaults {
 		return nil

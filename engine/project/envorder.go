@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// EnvNames is the value of after. In JSON, a single name is a string, as earlier releases stored it.
+// EnvNames is the value of an environment's after setting. A single name is encoded as a JSON string, to match stored
+// data.
 type EnvNames []string
 
 // MarshalJSON implements json.Marshaler.
@@ -29,7 +30,7 @@ func (n *EnvNames) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// EnvOrder has the after of each environment.
+// EnvOrder maps each environment to those that must apply before it.
 type EnvOrder map[string]EnvNames
 
 func orderOf(envs []Env) EnvOrder {
@@ -58,7 +59,7 @@ func (o EnvOrder) Earlier(env string) (names []string) {
 	return names
 }
 
-// path returns a chain of after from one environment to another, with both ends, or nil.
+// path returns a chain of environments from one to another along their after settings, with both ends, or nil.
 func (o EnvOrder) path(from, to string, seen map[string]bool) []string {
 	seen[from] = true
 	for _, next := range o[from] {

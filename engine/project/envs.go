@@ -5,11 +5,9 @@ import (
 	"strings"
 )
 
-// EnvsOf returns the envs whose pull requests target a branch, in the order
-// declared, defaults filled; security's review rules show as RequireReview.
-// Without any declared env there is one, named defaultEnv, that only records. An
-// env that names no branch is on ci.green's or, without ci.green, on the
-// repository's default branch: nobody merged what stands on any other.
+// EnvsOf returns the environments whose pull requests target a branch, in the declared order and with defaults filled
+// in. If none is declared, there is one named defaultEnv, which only records merges. An environment that names no
+// branch is on that of ci.green or, without ci.green, on the repository's default branch.
 func (d *Declaration) EnvsOf(branch, defaultEnv string) []Env {
 	var envs []Env
 	for _, e := range d.envs(defaultEnv) {
@@ -22,8 +20,7 @@ func (d *Declaration) EnvsOf(branch, defaultEnv string) []Env {
 	return envs
 }
 
-// Envs returns every env, as EnvsOf does; a Branch stays empty where any branch
-// will do.
+// Envs is EnvsOf for all branches. Branch stays empty in an environment that accepts any.
 func (d *Declaration) Envs(defaultEnv string) []Env { return d.envs(defaultEnv) }
 
 func (d *Declaration) envs(defaultEnv string) []Env {
@@ -56,18 +53,17 @@ func (e Env) ReviewApproves() bool { return e.ApproveOnReview && !e.InCI() }
 // InCI reports whether a generated pipeline plans, records and applies instead of the server.
 func (e Env) InCI() bool { return e.Execution == "ci" }
 
-// owns tells whether a gate of this name can be asked for a change in the env: its own,
-// its wave gate, or a round or wave of one of them.
+// owns reports whether a gate's name is the environment's gate or wave gate, or that of one of their rounds or waves.
 func (e Env) owns(gate string) bool {
 	return sameGate(gate, e.Gate) || sameGate(gate, e.WaveGate)
 }
 
-// sameGate tells that a rule for one of two gates binds the other: a rule for a gate
-// holds for its rounds and waves, and one for a round or a wave for the whole of it
-// (the stricter of the two).
+// sameGate reports whether two names have the same base gate. A signature requirement for a gate, or for one of its
+// rounds or waves, holds for all of them.
 func sameGate(a, b string) bool { return a != "" && b != "" && BaseGate(a) == BaseGate(b) }
 
-// QuorumUnreachable reports that fewer people are listed than must approve. The size of a team is not known.
+// QuorumUnreachable reports whether fewer users are listed than must approve. It is false if a team is listed, whose
+// size is not known.
 func (e Env) QuorumUnreachable() bool {
 	isTeam := func(who string) bool { return strings.Contains(who, ":@") }
 	return len(e.Approvers) > 0 && e.MinApprovals > len(e.Approvers) && !slices.ContainsFunc(e.Approvers, isTeam)

@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// forFiles returns a rule that selects no member, and gives FileOwners the CODEOWNERS file of r.
+// forFiles returns an owner rule that selects no member, and only carries r's CODEOWNERS file to FileOwners.
 func (r Rule) forFiles() Rule {
 	return Rule{Name: fmt.Sprint(r.Key(), r.CodeOwners.sum, r.CodeOwners.gitLab), Roots: []string{}, files: &r}
 }
 
-// withEntry returns the rule by which a line of r's CODEOWNERS file owns a member. of names what the line matched.
+// withEntry returns the owner rule that one line of r's CODEOWNERS file gives a member. of names what the line matched.
 func (r Rule) withEntry(member, of string, entry ownersEntry) Rule {
 	r.Name, r.Roots, r.CodeOwners = strings.TrimSpace(r.Name+" of "+of+" "+entry.Section), []string{member}, nil
 	r.Approvers, r.MinApprovals, r.also = entry.Owners, max(r.MinApprovals, entry.Count), nil
@@ -20,7 +20,7 @@ func (r Rule) withEntry(member, of string, entry ownersEntry) Rule {
 	return r
 }
 
-// asksAsMuch reports whether meeting r also meets another rule, for a member that both select.
+// asksAsMuch reports whether meeting r also meets another owner rule, for a member that both select.
 func (r Rule) asksAsMuch(other Rule) bool {
 	return !r.IsPolicy() && r.MinApprovals >= other.MinApprovals && slices.Equal(r.Approvers, other.Approvers) &&
 		slices.Equal(r.Types, other.Types) && slices.Equal(r.Actions, other.Actions)
@@ -31,8 +31,8 @@ func OwnsFiles(rules []Rule, member string) bool {
 	return slices.ContainsFunc(rules, func(r Rule) bool { return r.files != nil && r.files.Selects(member) })
 }
 
-// FileOwners returns the rules that a change to some of a member's inputs adds to those of Rulebook.For.
-// Each is named after the first file that needs it.
+// FileOwners returns the owner rules that CODEOWNERS adds to those of Rulebook.For when the given inputs of a member
+// change. Each is named after the first file that needs it.
 func FileOwners(rules []Rule, member string, files []string) []Rule {
 	if len(files) == 0 {
 		return nil
@@ -55,7 +55,7 @@ func FileOwners(rules []Rule, member string, files []string) []Rule {
 	return asked[known:]
 }
 
-// fileRules returns forFiles of each CODEOWNERS rule.
+// fileRules returns Rule.forFiles of each owner rule that has a CODEOWNERS file.
 func (s RuleSet) fileRules() (rules []Rule) {
 	for _, r := range s.Rules {
 		if r.CodeOwners != nil {
@@ -65,7 +65,8 @@ func (s RuleSet) fileRules() (rules []Rule) {
 	return rules
 }
 
-// NeedsInputs reports whether Changes for a later set depends on the Inputs of the book's sets.
+// NeedsInputs reports whether Changes needs RuleSet.Inputs to compare the rulebook with a later set. They are costly to
+// read.
 func (b Rulebook) NeedsInputs(later RuleSet) bool {
 	now := later.fileRules()
 	return slices.ContainsFunc(b, func(s RuleSet) bool {
@@ -73,7 +74,7 @@ func (b Rulebook) NeedsInputs(later RuleSet) bool {
 	})
 }
 
-// ownersOf returns the rules by which CODEOWNERS files own one of a member's inputs.
+// ownersOf returns the owner rules that CODEOWNERS files give one of a member's inputs.
 func (s RuleSet) ownersOf(member, file string) (rules []Rule) {
 	for _, r := range s.Rules {
 		if r.CodeOwners != nil && r.Selects(member) {
@@ -85,7 +86,7 @@ func (s RuleSet) ownersOf(member, file string) (rules []Rule) {
 	return rules
 }
 
-// restoresFile is restores for the owners of a file, whichever line names them in each set.
+// restoresFile is like restores, for the owners of one file, whichever line names them in each set.
 func (b Rulebook) restoresFile(rule, member, file string, unapproved, later RuleSet) bool {
 	asks := func(s RuleSet, held Rule) bool {
 		return slices.ContainsFunc(s.ownersOf(member, file), func(r Rule) bool { return r.asksAsMuch(held) })
@@ -97,7 +98,7 @@ func (b Rulebook) restoresFile(rule, member, file string, unapproved, later Rule
 	})
 }
 
-// rulesOf returns the expanded rules that select a member.
+// rulesOf returns the owner rules and policies that select a member, with CODEOWNERS expanded.
 func (s RuleSet) rulesOf(member string) []Rule {
 	only := map[string]Location{}
 	if at, found := s.Members[member]; found {
@@ -106,7 +107,7 @@ func (s RuleSet) rulesOf(member string) []Rule {
 	return slices.DeleteFunc(s.expand(only), func(r Rule) bool { return !r.Selects(member) })
 }
 
-// fileChanges returns the owners of Inputs whom a later set no longer asks, once for each line.
+// fileChanges returns the CODEOWNERS lines whose owners a later set no longer asks about one of the Inputs.
 func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	ofLaterFiles := later.fileRules()
 	for _, r := range s.fileRules() {

@@ -32,7 +32,7 @@ type GateName struct {
 
 var gateSuffix = regexp.MustCompile(`^-(?:(round|wave|drift)-([1-9][0-9]*)|(root|hotfix)-[A-Za-z0-9_]+\.[0-9a-f]{6})$`)
 
-// maxDriftDigits tells the number of a correction from a timestamp in a declared name.
+// maxDriftDigits distinguishes the number of a drift correction from a timestamp in a name that a user chose.
 const maxDriftDigits = 9
 
 // ParseGate splits the name of a gate. Every text is valid, because users choose the base.
@@ -78,7 +78,7 @@ func DriftOf(gate string) int { return ParseGate(gate).Drift }
 // IsHotfixGate reports whether a name is that of a HotfixGate.
 func IsHotfixGate(name string) bool { return ParseGate(name).Suffix == HotfixSuffix }
 
-// IsRootGate reports whether name is the gate of one root at a gate.
+// IsRootGate reports whether name is a RootGate of gate.
 func IsRootGate(gate, name string) bool {
 	parsed := ParseGate(name)
 	return parsed.Parent == gate && (parsed.Suffix == RootSuffix || parsed.Suffix == HotfixSuffix)

@@ -6,7 +6,7 @@ import (
 	"path"
 )
 
-// GeneratedFile is an entry of a member's "generated" list. Its paths are relative to the workspace.
+// GeneratedFile is an entry of a workspace project's "generated" list. Its paths are relative to the workspace.
 type GeneratedFile struct {
 	Member      WorkspaceMember
 	Path        string

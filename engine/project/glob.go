@@ -26,10 +26,10 @@ func badGlob(g string) string {
 	return ""
 }
 
-// MatchGlob tells whether a slash-separated relative path matches a glob: "*"
-// and "?" stay inside one segment, "**" is any number of whole segments.
+// MatchGlob reports whether a slash-separated relative path matches a glob. "*" and "?" stay inside one segment, and
+// "**" is any number of whole segments.
 func MatchGlob(glob, name string) bool {
-	// Most globs end in an extension that most names lack. Invalid UTF-8 compares as U+FFFD.
+	// Check the literal ending first, because it rules out most names. Invalid UTF-8 compares as U+FFFD.
 	end := glob[strings.LastIndexAny(glob, "*?/")+1:]
 	if !strings.HasSuffix(name, end) && !strings.ContainsRune(end, utf8.RuneError) {
 		return false

@@ -8,7 +8,7 @@ import (
 
 func isTrue(n *Node) bool { return n != nil && n.Kind == Bool && n.Bool }
 
-// greenOnMerge looks ahead at x-bot, which is validated after ci.green.
+// greenOnMerge reads x-bot.greenOnMerge early, because ci.green is validated before x-bot.
 func greenOnMerge(declaration *Node) bool {
 	return isTrue(declaration.Get("x-bot").Get("greenOnMerge"))
 }
@@ -50,8 +50,8 @@ func (r *reader) impliedGreen(bot *Node) *Green {
 	return g
 }
 
-// TagPipelines reports whether ci tags should start pipelines on GitLab. Unless declared,
-// a server's tags do not: it applies, or starts the apply job, itself.
+// TagPipelines reports whether chant's ci/ tags should start pipelines on GitLab. By default a server's tags do not,
+// because the server starts the apply itself.
 func (d *Declaration) TagPipelines(server bool) bool {
 	if d.Bot != nil && d.Bot.GitLabTagPipelines != nil {
 		return *d.Bot.GitLabTagPipelines
@@ -59,7 +59,8 @@ func (d *Declaration) TagPipelines(server bool) bool {
 	return !server
 }
 
-// tagRetention reads x-bot.greenTagRetention. Within the window, the next tick would make a pruned tag again.
+// tagRetention reads x-bot.greenTagRetention. It must exceed the window of ci.green, within which a deleted tag would
+// be created again.
 func tagRetention(bot object, g *Green) time.Duration {
 	const field = "greenTagRetention"
 	if !bot.has(field) {

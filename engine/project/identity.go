@@ -57,7 +57,7 @@ func ParseTrust(n *Node) (Trust, error) {
 	return t, nil
 }
 
-// NeedsSigners reports whether a rule of the block depends on the signers file.
+// NeedsSigners reports whether a setting of the identity block depends on the signers file.
 func (id *Identity) NeedsSigners() bool {
 	return id != nil && (len(id.Gates) > 0 || id.Attribution == "identified")
 }
@@ -105,10 +105,10 @@ type ApprovalRule struct {
 	MergeApproves bool
 	// SignedBy names the entries of identity.gates that require a signature.
 	SignedBy []string
-	// Classes are those that a signer must have.
+	// Classes are the roles that a signer must have.
 	Classes  []string
 	Identity *Identity
-	// Central are the server's rules. Under any, only their signers count.
+	// Central are the central rules. If there is any, only their signers count.
 	Central []CentralRule
 }
 
@@ -122,8 +122,8 @@ func (r ApprovalRule) Identified() bool {
 	return r.Identity != nil && r.Identity.Attribution == "identified"
 }
 
-// Rule returns the rule that satisfies all the named gates. An entry of identity.gates holds for a
-// gate's rounds and waves, and one for the environment's gate or wave gate holds for both.
+// Rule returns the combined requirements of the named gates. An entry of identity.gates also holds for a gate's rounds
+// and waves, and one for the environment's gate or wave gate holds for both.
 func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
 	rule := ApprovalRule{MinApprovals: e.MinApprovals, Identity: id, Central: e.Central}
 	if e.MergeApproves {
@@ -146,7 +146,7 @@ func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
 	return rule
 }
 
-// bothClasses joins the classes of two declarations. A class name has no space.
+// bothClasses joins two class names when a signer needs both. A class name has no space.
 const bothClasses = " and "
 
 // OfChange reports whether an op belongs to a pull request or a green commit.

@@ -10,8 +10,8 @@ func (e Env) Lists(component string) bool {
 	return slices.ContainsFunc(e.Components, func(glob string) bool { return MatchGlob(glob, component) })
 }
 
-// Deploys reports whether a component belongs to the environment. One with an empty list of components has none,
-// and a pull request's own environment can copy any.
+// Deploys reports whether a component belongs to the environment. An environment with an empty list of components has
+// none, and a pull request's temporary environment can copy any.
 func (e Env) Deploys(c *Component) bool {
 	if c.Env == "" || c.Env != e.Name && preEnvPattern.MatchString(e.Name) {
 		return e.Has(c.Name)

@@ -10,22 +10,22 @@ import (
 	"unicode/utf8"
 )
 
-// The names of one pull request and one green commit. A member is empty for the
-// root project.
+// This file builds and parses the names of ops, gates and commit statuses. In it, member is the name of a workspace
+// project, and is empty for the one in the top directory.
 
 // OpPull is the op of pull request n.
 func OpPull(n int, member string) string { return withMember("pr-"+strconv.Itoa(n), member) }
 
-// Short is a commit as people and ops say it; sha has 40 to 64 hex digits.
+// Short abbreviates a commit ID to the 12 digits that messages and ops use.
 func Short(sha string) string { return sha[:min(12, len(sha))] }
 
-// OpGreen is the op of the green gate of a commit; sha has 40 to 64 hex digits.
+// OpGreen is the op of the gates at which a commit's apply waits. sha has 40 to 64 hex digits.
 func OpGreen(sha, member string) string {
 	return withMember("green-"+Short(sha), member)
 }
 
-// OpRepair is the op of a project's nth repair. It names no commit, so that its approval outlives
-// unrelated merges, and it has the prefix that declared Ops cannot have.
+// OpRepair is the op of a project's nth repair, which replaces a resource on request. It names no commit, so that its
+// approval outlives unrelated merges. Its prefix is one that declared Ops cannot have.
 func OpRepair(n int, member string) string { return withMember("green-repair"+strconv.Itoa(n), member) }
 
 // RepairOf returns the number in the op of a repair, or 0 for another op.
@@ -45,7 +45,7 @@ func withMember(op, member string) string {
 
 var pullPattern = regexp.MustCompile(`^pr-([0-9]{1,18})(?:-([a-z0-9][a-z0-9-]*))?$`)
 
-// PullOf reads the op of a pull request back.
+// PullOf is the inverse of OpPull.
 func PullOf(op string) (n int, member string, ok bool) {
 	m := pullPattern.FindStringSubmatch(op)
 	if m == nil {
@@ -55,8 +55,8 @@ func PullOf(op string) (n int, member string, ok bool) {
 	return n, m[2], err == nil
 }
 
-// MemberOfOp returns the workspace member in the op of a pull request or a green commit. It
-// returns "" for the root project and for other ops.
+// MemberOfOp returns the workspace project in the op of a pull request or a green commit. It returns "" for the project
+// in the top directory, and for other ops.
 func MemberOfOp(op string) string {
 	_, member, _ := PullOf(op)
 	if rest, green := strings.CutPrefix(op, "green-"); green {
@@ -87,7 +87,7 @@ func HotfixGate(gate, component string) string {
 	return gate + "-hotfix-" + strings.TrimPrefix(RootGate("", component), "-root-")
 }
 
-// NoteMarker is the first line of the note of an env.
+// NoteMarker is the first line of chant's comment for an environment, by which the comment is found again.
 func NoteMarker(env, member string) string {
 	if member == "" {
 		return "<!-- chant-pr:" + env + " -->"
@@ -95,19 +95,17 @@ func NoteMarker(env, member string) string {
 	return "<!-- chant-pr:" + env + ":" + member + " -->"
 }
 
-// The stages a status context names.
+// The stages that a commit status can be named after.
 const (
 	StagePlan  = "plan"
 	StageApply = "apply"
 )
 
-// maxContext is how many characters a forge takes for a status context.
+// maxContext is the longest name that forges accept for a commit status.
 const maxContext = 255
 
-// Context is the context of a commit status: chant/<stage>, /<member> behind it
-// in a workspace member, and @<env> at the end only where two envs share the
-// branch. A context that is too long is cut, with a hash of the whole behind it,
-// so that two long names stay distinct and each stays the same.
+// Context returns the name of a commit status: chant/<stage>, then /<member> for a workspace project, then @<env> if
+// withEnv is set. A name that is too long is cut and ends in a hash, so that it stays distinct and stable.
 func Context(stage, member, env string, withEnv bool) string {
 	context := "chant/" + stage
 	if member != "" {
@@ -124,11 +122,11 @@ func Context(stage, member, env string, withEnv bool) string {
 	return string([]rune(context)[:maxContext-len(suffix)]) + suffix
 }
 
-// SharedBranch tells whether the contexts of a branch carry the env.
+// SharedBranch reports whether a branch has several environments, so that its statuses must name them.
 func SharedBranch(envs []Env) bool { return len(envs) > 1 }
 
-// LedgerPrefix is where on the ledger branch the project of a
-// workspace member, "" for the root's, keeps its files.
+// LedgerPrefix returns the directory of a workspace project's files on the ledger branch. It is "" for the project in
+// the top directory.
 func LedgerPrefix(member string) string {
 	if member == "" {
 		return ""
@@ -141,9 +139,8 @@ func MemberOfPrefix(prefix string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(prefix, "_members/"), "/")
 }
 
-// LeaseKey is the key of the lease that lets one apply of an env run at a time,
-// with the ledger prefix. Without it a member named like an env would hide in that
-// env's lease, or under it where no second ref can be.
+// LeaseKey returns the key of the lease that lets only one apply run in an environment. It starts with the ledger
+// prefix, so that the git ref of a workspace project cannot collide with that of an environment of the same name.
 func LeaseKey(env, member string) string {
 	if member == "" {
 		return "ci-apply/" + env

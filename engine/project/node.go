@@ -28,8 +28,8 @@ func (k Kind) String() string {
 	return kindNames[k]
 }
 
-// Node is one decoded JSON or YAML value that knows where it stands. Whoever
-// builds a Node refuses duplicate keys and bounds its size and depth.
+// Node is one decoded JSON or YAML value, with its file and line. Whoever builds a Node must refuse duplicate keys, and
+// limit its size and depth.
 type Node struct {
 	File   string // as shown to people, relative to the checkout
 	Line   int    // 1-based
@@ -42,7 +42,7 @@ type Node struct {
 	Blank  bool    // of a null: nothing was written, as YAML allows
 }
 
-// Field is one member of an object.
+// Field is one key and value of an object.
 type Field struct {
 	Name  string
 	Line  int

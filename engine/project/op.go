@@ -47,7 +47,7 @@ type OpStep struct {
 	Reads []int
 }
 
-// Parts returns the indexes of the steps whose plans a step makes, composes or binds.
+// Parts returns the indexes of the steps whose plans a step makes, combines or approves.
 func (op *Op) Parts(index int) []int {
 	if op.Steps[index].Member != "" {
 		return []int{index}
@@ -65,7 +65,7 @@ func (op *Op) Before(a, b int) bool {
 	return a < b && !at[a].Concurrent(at[b])
 }
 
-// Binds reports whether a step is a gate that binds the plan of a terraformApply before it starts.
+// Binds reports whether a step is a gate that approves the plan of a terraformApply step before that starts.
 func (op *Op) Binds(gate, apply int) bool {
 	return op.Steps[gate].Gate != nil && op.Steps[apply].Kind == OpTerraformApply && op.Before(gate, apply) &&
 		slices.ContainsFunc(op.Parts(gate), func(part int) bool { return slices.Contains(op.Steps[apply].Reads, part) })
@@ -80,8 +80,8 @@ func (w *Workspace) ProjectOf(p Project, s OpStep) (Project, bool) {
 	return w.Projects[i], true
 }
 
-// WithOp checks the names that an Op of p uses. It returns p with a component for each of the
-// Op's roots that none claims, so that the rules of environments hold for those roots too.
+// WithOp checks the names that an Op of p uses. It returns p with a component for each of the Op's roots that has none,
+// so that the environments' settings hold for those roots too.
 func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 	r, claims := &reader{code: CodeOpInvalid, file: op.Component.File}, p.Claims()
 	named := map[string]*Component{}
@@ -128,7 +128,7 @@ func rootComponent(s OpStep) *Component {
 	return &Component{Name: s.Member, File: s.File, Line: s.Line, Node: input, Deploy: []DeployPhase{{Name: "Apply", Steps: []Step{step}, Line: s.Line}}}
 }
 
-// instead is the next step for an unknown name.
+// instead returns the advice for an unknown name: a similar known one, or else otherwise.
 func (r *reader) instead(name string, known []string, otherwise string) string {
 	if s := r.problems.suggest(name, known); s != "" {
 		return fmt.Sprintf("did you mean %q?", s)

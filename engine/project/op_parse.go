@@ -74,7 +74,7 @@ func ParseOp(n *Node) (*Op, error) {
 	for i, item := range o.fewer("phases", maxOpItems) {
 		r.phase(item, fmt.Sprintf("phases[%d]", i))
 	}
-	// Each pass would only repeat the problems of the one before.
+	// Stop after a pass that found problems, because the next would only repeat them.
 	for _, pass := range []func(int){r.checkNames, r.link, r.checkApply} {
 		if err := r.problems.Err(); err != nil {
 			return nil, err
@@ -151,7 +151,7 @@ func (r *opReader) step(n *Node, field string) (Step, bool) {
 	return s.Step, true
 }
 
-// checked reads an optional string. check returns the next step for a bad one.
+// checked reads an optional string. check returns advice for a bad one.
 func (o object) checked(name string, check func(string) string) string {
 	s := o.text(name)
 	if s != "" && check(s) != "" {

@@ -8,9 +8,8 @@ import (
 	"sync"
 )
 
-// CheckDependencies refuses a component named twice, a dependency nobody
-// declares and a cycle, over the whole graph. The error is Problems; a cycle is
-// named by its path. Time is linear.
+// CheckDependencies refuses two components with one name, a dependency that is not declared, and a cycle. The error is
+// Problems. It takes linear time.
 func CheckDependencies(components []*Component) error {
 	return dependencyProblems(components).Err()
 }
@@ -83,7 +82,7 @@ func (c *Component) dependencyLine(dep string) int {
 	return c.Line
 }
 
-// arrows shows a path, its middle left out when it is long.
+// arrows formats a path of names, without its middle if it is long.
 func arrows(names []string) string {
 	const most = 20
 	if len(names) > most {

@@ -41,7 +41,7 @@ func (o object) envNames(field string) EnvNames {
 	return nil
 }
 
-// checkOrder refuses an after that could never be satisfied.
+// checkOrder refuses an after setting that could never be satisfied.
 func (r *reader) checkOrder(envs []Env) {
 	byName, names, order := map[string]Env{}, make([]string, len(envs)), orderOf(envs)
 	for i, e := range envs {

@@ -25,7 +25,7 @@ func indexPaths(paths []string) *pathIndex {
 	return x
 }
 
-// has takes segments that every match contains.
+// has reports whether any path matches. names are segments that every match contains, and narrow the search.
 func (x *pathIndex) has(names []string, matches func(path string) bool) bool {
 	candidates := x.all
 	for _, name := range names {
@@ -45,10 +45,11 @@ func (x *pathIndex) hasGlob(glob string) bool {
 	return found
 }
 
-// hasBelow lets a glob name a directory too.
+// hasBelow reports whether a glob matches a path or one of its directories.
 func (x *pathIndex) hasBelow(glob string) bool { return x.hasGlob(path.Join(glob, "**")) }
 
-// leaves reports whether a glob leads through a listed path. That is a link or a submodule, whose files are not listed.
+// leaves reports whether a glob passes through a listed file. That is a symbolic link or a submodule, whose own files
+// are not listed.
 func (x *pathIndex) leaves(glob string) bool {
 	for i := range len(glob) {
 		if glob[i] == '/' && x.isPath[glob[:i]] {
@@ -58,7 +59,8 @@ func (x *pathIndex) leaves(glob string) bool {
 	return false
 }
 
-// fixedSegments leaves out those with an invalid byte, which matches any other and counts as U+FFFD here too.
+// fixedSegments returns a glob's segments without wildcards. It leaves out those with invalid UTF-8, because one
+// invalid byte matches any other.
 func fixedSegments(glob string) []string {
 	return slices.DeleteFunc(strings.Split(glob, "/"), func(name string) bool { return name == "" || strings.ContainsAny(name, "*?\ufffd") })
 }

@@ -15,7 +15,7 @@ const StackDir = ".terragrunt-stack"
 // pathPattern is a glob whose wildcards can have names, as in "infra/{app}/{env}.tfvars".
 type pathPattern []segment
 
-// segment is a literal, or else matches one name with exact, or several if many is set.
+// segment is one part of a pathPattern: a literal, a wildcard for one name, or, if many is set, one for several.
 type segment struct {
 	literal string
 	exact   *regexp.Regexp // nil matches any name
@@ -81,7 +81,7 @@ func parseSegment(name string) (segment, error) {
 	return s, err
 }
 
-// parts returns the names in order, each once.
+// parts returns the names of the pattern's wildcards in order, each once.
 func (p pathPattern) parts() (names []string) {
 	for _, s := range p {
 		for _, name := range s.parts {
@@ -93,12 +93,13 @@ func (p pathPattern) parts() (names []string) {
 	return names
 }
 
-// namesFiles is false if the last segment is only a wildcard, which would also match a README.
+// namesFiles reports whether the pattern can match files. It cannot if its last segment is only a wildcard, which would
+// also match a README.
 func (p pathPattern) namesFiles() bool {
 	return len(p) > 0 && (p[len(p)-1].literal != "" || p[len(p)-1].exact != nil)
 }
 
-// admits reports whether a segment can stand for a name. No wildcard enters a directory that holds no roots.
+// admits reports whether a segment can match a name. A wildcard never matches a directory that cannot hold roots.
 func (s segment) admits(name string) bool {
 	switch {
 	case s.literal != "":
@@ -163,7 +164,7 @@ func segmentsOf(name string) []string {
 	return strings.Split(name, "/")
 }
 
-// keyOf is equal for equal values.
+// keyOf returns a map key that is equal for equal sets of values.
 func keyOf(values map[string]string) string {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -46,8 +46,8 @@ func parseWindow(s string) (time.Duration, bool) {
 	return ParseDuration(s)
 }
 
-// ParseDuration reads a gate's timeout: a sum of <n>(ms|s|m|h|d) parts, such as
-// 1h30m. False when it is no duration or longer than 290 years.
+// ParseDuration reads a gate's timeout: a sum of <n>(ms|s|m|h|d) parts, such as 1h30m. It reports false for other text,
+// and for more than 290 years.
 func ParseDuration(s string) (time.Duration, bool) {
 	if !durationPattern.MatchString(s) {
 		return 0, false
@@ -66,8 +66,7 @@ func ParseDuration(s string) (time.Duration, bool) {
 	return total, total > 0
 }
 
-// badBranch says what is wrong with a branch name, "" when it is fine (and what
-// git itself refuses).
+// badBranch says what is wrong with a branch name, or returns "".
 func badBranch(b string) string {
 	switch {
 	case strings.HasPrefix(b, "refs/"):
@@ -95,7 +94,7 @@ func badDir(dir string, up bool) string {
 	return ""
 }
 
-// escapes tells whether a cleaned relative path leaves where it starts.
+// escapes reports whether a cleaned relative path leaves the directory that it starts in.
 func escapes(dir string) bool {
 	c := path.Clean(dir)
 	return c == ".." || strings.HasPrefix(c, "../")
@@ -141,7 +140,7 @@ func badPrincipal(p string) string {
 	return ""
 }
 
-// newer tells whether version a is newer than b; both match versionPattern.
+// newer reports whether version a is newer than b. Both must match versionPattern.
 func newer(a, b string) bool {
 	return semver.Compare("v"+a, "v"+b) > 0
 }

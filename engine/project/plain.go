@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// configFile holds the project's roots, or would hold them.
+// configFile returns the file that declares the project's roots, or that would.
 func (p Project) configFile() string {
 	if p.Config != nil {
 		return p.Config.File
@@ -32,7 +32,7 @@ func (p *Project) addPlainComponents() {
 	}
 }
 
-// plainComponent is the file that a plain root saves its author from writing.
+// plainComponent returns the component file that is implied for a root without one.
 func plainComponent(root Root) *Node {
 	text := func(s string) *Node { return &Node{File: root.File, Line: root.Line, Kind: String, Text: s} }
 	list := func(items ...*Node) *Node { return &Node{File: root.File, Line: root.Line, Kind: Array, Items: items} }
@@ -52,7 +52,7 @@ func plainComponent(root Root) *Node {
 	return object(field("name", text(root.Name)), field("dependsOn", dependsOn), field("deploy", list(phase)))
 }
 
-// plainProblems refuses a root that cannot be plain, and settings that would have no effect.
+// plainProblems refuses a root that cannot have an implied component, and settings that would have no effect.
 func (p Project) plainProblems() (ps Problems) {
 	var claims map[string]string
 	for name, root := range p.Roots {

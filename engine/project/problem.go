@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// The codes of a Problem (component and config codes are ours).
+// The codes of a Problem.
 const (
 	CodeMissing          = "declaration-missing"
 	CodeAmbiguous        = "declaration-ambiguous"
@@ -21,12 +21,10 @@ const (
 	CodeProjectInvalid   = "project-invalid"
 )
 
-// ErrNoDeclaration: the checkout holds neither chant.workspace.json nor
-// chant.workspace.jsonc (code declaration-missing).
+// ErrNoDeclaration means that the checkout has neither chant.workspace.json nor chant.workspace.jsonc.
 var ErrNoDeclaration = errors.New("no chant.workspace.json found; run `chant init` in a checkout and commit what it writes")
 
-// Problem is one thing wrong with a declared file, for people: where it stands,
-// what is wrong and what to do next.
+// Problem is one fault in a declared file: where it is, what is wrong and what to do.
 type Problem struct {
 	Code    string
 	File    string
@@ -55,8 +53,7 @@ func (p Problem) String() string {
 	return b.String()
 }
 
-// Problems is every problem found in one go, in file and line order. It is
-// never empty when used as an error.
+// Problems are all the faults found in one pass, in file and line order. As an error it is never empty.
 type Problems []Problem //nolint:errname // a list, each of which is one
 
 // Error lists the problems one a line.
@@ -68,14 +65,14 @@ func (ps Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// MaxProblems bounds a list of problems: a hostile file must not cost more than
-// the first of them do. Collectors stop there.
+// MaxProblems is where collecting problems stops, so that a hostile file cannot make it slow.
 const MaxProblems = 100
 
-// Full tells whether no more problems need to be collected.
+// Full reports whether the list has reached MaxProblems.
 func (ps Problems) Full() bool { return len(ps) >= MaxProblems }
 
-// suggest is closest while the list is short; comparing words costs the most.
+// suggest returns the known word closest to a misspelt one. It gives up once the list of problems is long, because
+// comparing words is slow.
 func (ps Problems) suggest(word string, known []string) string {
 	if ps.Full() {
 		return ""

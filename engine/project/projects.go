@@ -1,11 +1,8 @@
 package project
 
-// Projects answers which projects a workspace has, the root first: its members
-// of kind chant, and the root itself where nothing else is a project, where it is
-// declared as the member ".", or where it holds a configuration or components of
-// its own. rootHolds is asked only where the declaration leaves that open. The
-// root's Name is empty however it is declared, since it keeps its files at the
-// top of the ledger.
+// Projects returns the workspace's projects, the top directory first. They are the entries of kind chant. The top
+// directory is one too if there is no other, if it is declared as ".", or if it has a config or components, which
+// rootHolds reports. Its Name is always empty, because its files are at the top of the ledger.
 func (d *Declaration) Projects(rootHolds func() (bool, error)) ([]WorkspaceMember, error) {
 	root := WorkspaceMember{Dir: ".", Kind: "chant"}
 	declared := false

@@ -8,9 +8,8 @@ import (
 	"strings"
 )
 
-// The reference grammar. A phase name is words; a component's published artifact
-// is tried first, so "@publish.uri" is a phase's field and "@app.publish.uri" an
-// artifact.
+// The grammar of references. "@publish.uri" is a field of the phase "publish", and "@app.publish.uri" is the published
+// artifact of the component "app", which is tried first.
 var (
 	envReference     = regexp.MustCompile(`^\$env\.([A-Za-z_][A-Za-z0-9_-]*(?:\.[A-Za-z0-9_-]+)*)$`)
 	publishReference = regexp.MustCompile(`^@([a-z0-9]+(?:-[a-z0-9]+)*)\.publish\.(uri|digest|key)$`)
@@ -33,8 +32,8 @@ func (r Read) String() string {
 	}
 }
 
-// textReference reads a string as a reference. ok is false for a literal; next
-// is not empty for a string that starts like a reference and is none.
+// textReference parses a string as a reference. ok is false for a literal. next is the advice for a string that starts
+// like a reference, but is malformed.
 func textReference(s string) (r Read, ok bool, next string) {
 	switch {
 	case strings.HasPrefix(s, "$env."):
@@ -119,8 +118,8 @@ func (f *finder) inSteps(steps []Step, field string, deploy bool) {
 
 // inValue walks one value of a step's input.
 func (f *finder) inValue(n *Node, path []string, at string, step int) {
-	// Only a problem needs the field's name: joining keys for every value of a
-	// hostile file would cost far more than reading it.
+	// Build the field's name only for a problem: doing so for every value of a hostile file would cost far more than
+	// reading it.
 	field := func() string { return at + "." + strings.Join(path, ".") }
 	switch n.Kind {
 	case String:
@@ -153,7 +152,7 @@ func (f *finder) inValue(n *Node, path []string, at string, step int) {
 	}
 }
 
-// wellFormed checks the closed object of a stackOutput reference.
+// wellFormed checks that a stackOutput reference has exactly the expected fields.
 func (f *finder) wellFormed(n *Node, field string) bool {
 	before := len(f.problems)
 	f.object(n, field, false, "stackOutput")

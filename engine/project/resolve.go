@@ -17,12 +17,9 @@ type Inputs struct {
 	Vars      map[string]digest.Value            // what any other $env reads
 }
 
-// Resolve replaces every reference of a step's input, however deep, by its
-// value. The result has every field of the step save kind. A reference without a
-// value is dropped from its object, null in a list, and returned in unresolved in
-// the order written: never plan as if it were not there. A value that is null is a
-// value. The error is a number no JSON parser would take, which a parsed component
-// does not have.
+// Resolve returns a step's fields, except kind, with each reference replaced by its value. A reference without a value
+// is dropped from an object, becomes null in a list, and is returned in unresolved. The caller must not plan as if it
+// were absent. Null counts as a value. The only error is an invalid number, which a parsed component cannot have.
 func Resolve(s Step, in Inputs) (resolved map[string]digest.Value, unresolved []Read, err error) {
 	w := wiring{in: in}
 	resolved = map[string]digest.Value{}
@@ -109,7 +106,7 @@ func (w *wiring) value(read Read, n *Node, path []string) digest.Value {
 	return v
 }
 
-// lookup finds a dot path below a map; a key that holds the dots itself wins.
+// lookup follows a dotted path into a map. A key that contains the dots itself takes precedence.
 func lookup(values map[string]digest.Value, path string) digest.Value {
 	if v, ok := values[path]; ok {
 		return v

@@ -35,7 +35,7 @@ func (r *reader) envVars(o object) map[string]string {
 	vars := r.settings(o, "envVars")
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		if next := badEnvVar(name); next != "" {
-			// After "MY_TOKEN:", the first word would be masked as a secret.
+			// Quote the name: unquoted, "MY_TOKEN:" would make redaction hide the next word as a secret.
 			r.fail(o.line("envVars"), o.field("envVars"), next, "%q is not allowed", name)
 		} else if strings.Contains(vars[name], "\x00") {
 			r.fail(o.line("envVars"), o.field("envVars."+name), "remove it", "has a NUL character")

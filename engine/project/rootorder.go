@@ -20,7 +20,7 @@ func (o object) rootOrder() int {
 	return order
 }
 
-// asNumber lets a placeholder give a number. The field's parser checks the text.
+// asNumber lets a string that came from a placeholder be read as a number. The field's parser checks the text.
 func asNumber(n *Node) *Node {
 	if n.Kind != String {
 		return n

@@ -27,13 +27,13 @@ type repetition struct {
 	field string
 }
 
-// Origin says which rule declares a root. It is zero for an explicit root.
+// Origin says which root rule declares a root. It is zero for an explicit root.
 type Origin struct {
-	// Rule is the rule's field, such as terraform.rules[0].
+	// Rule is the root rule's field, such as terraform.rules[0].
 	Rule string `json:"rule"`
-	// Path is what the rule matched, relative to the project. It is empty if the rule has no "match".
+	// Path is what the root rule matched, relative to the project. It is empty if that has no "match".
 	Path string `json:"path,omitempty"`
-	// Text is equal for rules with equal settings.
+	// Text is equal for root rules with equal settings.
 	Text string `json:"-"`
 }
 
@@ -98,10 +98,12 @@ func (r *reader) repetitions(rule object) (all []repetition) {
 	return all
 }
 
-// placeholder also matches what only looks like one: a shell's ${NAME}, and the escape {{name}}.
+// placeholder matches {name}. It also matches a shell's ${NAME} and the escape {{name}}, so that callers can skip
+// those.
 var placeholder = regexp.MustCompile(`\$\{[^{}]*\}|\{\{[A-Za-z_][\w.-]*\}\}|\{([A-Za-z_][\w.-]*)\}`)
 
-// checkPlaceholders runs before any path is matched, so that a mistake does not wait for its first root.
+// checkPlaceholders checks a root rule's placeholders before any path is matched, so that a mistake is reported even if
+// nothing matches yet.
 func (r *reader) checkPlaceholders(o object, rule RootRule) {
 	known := rule.match.parts()
 	check := func(field string, n *Node) {
@@ -150,7 +152,7 @@ func (n *Node) eachText(visit func(*Node)) {
 	}
 }
 
-// Field names the root's entry or rule in a message.
+// Field names the root's entry, or its root rule, in a message.
 func (root Root) Field() string {
 	if root.Origin.Rule != "" {
 		return root.Origin.Rule
@@ -166,7 +168,7 @@ func (root Root) describe() string {
 	return root.Field()
 }
 
-// terraform is never nil.
+// terraform returns the config's terraform block, or an empty one.
 func (p Project) terraform() *Terraform {
 	if p.Config == nil || p.Config.Terraform == nil {
 		return &Terraform{}
@@ -174,15 +176,15 @@ func (p Project) terraform() *Terraform {
 	return p.Config.Terraform
 }
 
-// HasRootRules reports whether rules declare the project's roots.
+// HasRootRules reports whether the project has root rules.
 func (p Project) HasRootRules() bool { return len(p.terraform().Rules) > 0 }
 
-// RootRuleWarnings describes the rules that declare no root, or that drop some.
+// RootRuleWarnings describes the root rules that declare no root, or some of whose roots are replaced.
 func (p Project) RootRuleWarnings() []string {
 	return cmp.Or(p.terraform().Expansion, &Expansion{}).warnings
 }
 
-// own returns a path of the workspace as the project sees it.
+// own converts a path in the workspace to one relative to the project, and reports whether it is inside.
 func (p Project) own(file string) (string, bool) {
 	if p.Dir == "." || p.Dir == "" {
 		return file, true
@@ -193,22 +195,22 @@ func (p Project) own(file string) (string, bool) {
 	return strings.CutPrefix(file, p.Dir+"/")
 }
 
-// Excludes reports whether a directory of the workspace is declared to be no root of the project.
+// Excludes reports whether terraform.exclude matches a directory, which is relative to the workspace.
 func (p Project) Excludes(dir string) bool {
 	dir, inside := p.own(dir)
 	t := p.terraform()
 	return !inside || excludes(t.Exclude, dir) || slices.ContainsFunc(t.Rules, func(r RootRule) bool { return excludes(r.exclude, dir) })
 }
 
-// excludes lets each glob cover what is below it.
+// excludes reports whether a glob matches name or one of its parent directories.
 func excludes(globs []string, name string) bool {
 	return slices.ContainsFunc(globs, func(glob string) bool { return MatchGlob(path.Join(glob, "**"), name) })
 }
 
 var configName = regexp.MustCompile(`(\.(tf|tofu)(\.json)?|(^|/)terragrunt\.hcl)$`)
 
-// RulesRead reports whether another commit's rules can declare roots that these do not, or other settings, because
-// a file of the workspace differs. An added match is not reported: it is an input of its root.
+// RulesRead reports whether changing a file of the workspace can change which roots the root rules declare, or their
+// settings. It is false for a file that merely adds a match, because that is an input of its root.
 func (p Project) RulesRead(file string) bool {
 	t := p.terraform()
 	if t.Expansion == nil {
@@ -235,8 +237,8 @@ func (p Project) RulesRead(file string) bool {
 	})
 }
 
-// RulesDropped reports whether a root of before, which p lacks, may be missing only because the rules were edited,
-// or because they take it for a module.
+// RulesDropped reports whether a root that before has and p lacks may be missing only because the root rules were
+// edited, or because they now take it for a module.
 func (p Project) RulesDropped(before Project, root string) bool {
 	was, now := before.terraform(), p.terraform()
 	has := func(t *Terraform, text string) bool {
@@ -253,8 +255,8 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	}
 }
 
-// LostItem reports whether the rule of a root would no longer declare it with another commit's files for "each".
-// If those do not load, that is not known, and it returns false.
+// LostItem reports whether a root's root rule would no longer declare it with another commit's files for "each". If
+// those do not load, it returns false.
 func (p Project) LostItem(root string, parse func(file string) (*Node, error)) bool {
 	t, origin := p.terraform(), p.Roots[root].Origin
 	i := slices.IndexFunc(t.Rules, func(r RootRule) bool { return r.field == origin.Rule })

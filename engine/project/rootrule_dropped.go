@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// droppedRoot is a root of a rule whose state nothing deploys, because another root replaces it.
+// droppedRoot is a root that a root rule matched and another root replaced, so that nothing deploys its state.
 type droppedRoot struct{ name, by string }
 
 func (root Root) sameStateSettings(other Root) bool {
@@ -15,7 +15,7 @@ func (root Root) sameStateSettings(other Root) bool {
 		maps.Equal(root.BackendConfig, other.BackendConfig) && maps.Equal(root.EnvVars, other.EnvVars)
 }
 
-// passOver notes that a root gives way to others of its directory.
+// passOver records that a root is replaced by others in its directory.
 func (x *expander) passOver(root Root, others []Root) {
 	x.Expansion.passedOver[root.Name] = true
 	if !slices.ContainsFunc(others, func(other Root) bool { return x.overrides(other, root) }) {
@@ -23,7 +23,7 @@ func (x *expander) passOver(root Root, others []Root) {
 	}
 }
 
-// overrides reports whether a root is evidently meant to stand for one that it replaces.
+// overrides reports whether a root is evidently meant to replace another, so that no warning is needed.
 func (x *expander) overrides(root, replaced Root) bool {
 	switch {
 	case root.sameStateSettings(replaced):
@@ -34,7 +34,7 @@ func (x *expander) overrides(root, replaced Root) bool {
 	return root.Origin.Rule == "" || root.Name == replaced.Name || x.literalsOf(root) > x.literalsOf(replaced)
 }
 
-// literalsOf counts the fixed segments in the pattern of a root's rule. A special case has more of them.
+// literalsOf counts the fixed segments in the pattern of a root's root rule. A more specific pattern has more.
 func (x *expander) literalsOf(root Root) (n int) {
 	i := slices.IndexFunc(x.Rules, func(r RootRule) bool { return r.field == root.Origin.Rule })
 	for _, s := range x.Rules[i].match {
@@ -45,7 +45,7 @@ func (x *expander) literalsOf(root Root) (n int) {
 	return n
 }
 
-// warning returns what is wrong with the rule that was just expanded, or "".
+// warning returns what is wrong with the root rule that was just expanded, or "".
 func (x *expander) warning() string {
 	switch {
 	case len(x.dropped) > 0:

@@ -10,22 +10,23 @@ import (
 	"strings"
 )
 
-// MaxRoots bounds the roots of a project that has rules.
+// MaxRoots limits the roots of a project that has root rules.
 const MaxRoots = 20_000
 
-// maxExpanded bounds the bytes of all entries that the rules write out, and so their time and memory.
+// maxExpanded limits the total bytes of the entries that root rules generate, and so their time and memory.
 const maxExpanded = 128 << 20
 
-// Tree is what rules are matched against. Its paths are relative to the project.
+// Tree is the file tree that root rules are matched against. Its paths are relative to the project.
 type Tree struct {
 	Files map[string]bool
-	// Dirs is true for a directory with Terraform files or a unit, and for one that a stack generates.
+	// Dirs is true for a directory with Terraform files or a Terragrunt unit, and for one that a Terragrunt stack
+	// generates.
 	Dirs map[string]bool
 	// Sources are the files of the workspace that decide what the stacks generate.
 	Sources []string
 	// Parse decodes a file of the workspace. It returns nil if there is none.
 	Parse func(file string) (*Node, error)
-	// Modules may be nil.
+	// Modules finds the matched directories that are modules and not roots. It may be nil.
 	Modules ModuleFinder
 }
 
@@ -41,7 +42,7 @@ type Expansion struct {
 	decideModules map[string]bool
 }
 
-// Reaches reports whether a rule can match at or below a directory of the project.
+// Reaches reports whether a root rule can match at or below a directory of the project.
 func (t *Terraform) Reaches(dir string) bool {
 	names := segmentsOf(dir)
 	return !excludes(t.Exclude, dir) && slices.ContainsFunc(t.Rules, func(r RootRule) bool {
@@ -60,14 +61,15 @@ type expander struct {
 	parsed  map[string]*Node
 	matched map[string][]instance // by rule, from findModules
 	tokens  map[*Node][][]int     // where the placeholders of a string are
-	// tried counts the combinations. own and shadowed count the roots of the present rule.
+	// tried counts the combinations of paths and items. own and shadowed count the current root rule's declared and
+	// replaced roots.
 	tried, own, shadowed int
 	expanded             int           // bytes
 	dropped              []droppedRoot // of the present rule
 }
 
-// Expand adds the roots of the rules to c. dir is the project's. components may declare further explicit roots.
-// The error is Problems, or one of tree.Parse or tree.Modules.
+// Expand adds the roots that the root rules declare to c. dir is the project's directory. components may declare
+// further explicit roots. The error is Problems, or one from tree.Parse or tree.Modules.
 func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	t := c.Terraform
 	x := &expander{
@@ -95,7 +97,7 @@ func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	return x.problems.Err()
 }
 
-// instance is one match of a rule, with one item of each repetition.
+// instance is one match of a root rule, with one item from each of its "each" lists.
 type instance struct {
 	path, dir string
 	names     []string // of values, in order
@@ -136,7 +138,7 @@ func (x *expander) expandRule(rule RootRule) error {
 	return nil
 }
 
-// matches returns the matches of a rule in path order. Paths that give the parts equal values are one match.
+// matches returns the matches of a root rule in path order. Paths that give the wildcards equal values are one match.
 func (x *expander) matches(rule RootRule) []instance {
 	if rule.match == nil {
 		return []instance{{values: map[string]binding{}}}
@@ -202,7 +204,7 @@ func (x *expander) itemsOf(rule RootRule, in instance, each repetition) (items [
 	return items, nil
 }
 
-// listIn returns nil after a problem.
+// listIn returns the items of one entry of "each", or nil after recording a problem.
 func (x *expander) listIn(rule RootRule, in instance, each repetition) (*Node, error) {
 	field, line := rule.field+".each."+each.name, each.file.Line
 	name := x.fill(rule, in, each.file).Text
@@ -246,7 +248,7 @@ func (n *Node) at(field string) *Node {
 	return n
 }
 
-// scalarText is "" for a list, an object or null.
+// scalarText returns the text of a scalar, or "" for a list, an object or null.
 func scalarText(n *Node) string {
 	if n.Kind == Bool {
 		return fmt.Sprint(n.Bool)
@@ -281,7 +283,7 @@ func (x *expander) spendOn(rule RootRule, n *Node) bool {
 	return fits
 }
 
-// add declares the root of an instance, unless an earlier rule or an explicit root replaces it.
+// add declares the root of an instance, unless an explicit root or one of an earlier root rule replaces it.
 func (x *expander) add(rule RootRule, in instance) {
 	entry := x.entry(rule, in)
 	if len(x.problems) > 0 || !x.spendOn(rule, entry) {
@@ -324,7 +326,7 @@ func (x *expander) add(rule RootRule, in instance) {
 	}
 }
 
-// replaces reports whether a root stands for a rule's root of the same directory.
+// replaces reports whether a root takes the place of one that a root rule declares in the same directory.
 func (root Root) replaces(other Root, repeated bool) bool {
 	usesMatch := func(r Root) bool {
 		return slices.ContainsFunc(slices.Concat(r.VarFiles, r.BackendFiles), func(file string) bool { return path.Join(r.Dir, file) == other.Origin.Path })
@@ -340,7 +342,7 @@ func (root Root) replaces(other Root, repeated bool) bool {
 	return other.Origin.Path == other.Dir || path.Dir(other.Origin.Path) == other.Dir && configName.MatchString(other.Origin.Path)
 }
 
-// entry is what the root would be in terraform.roots.
+// entry returns an instance's root as if it were written in terraform.roots.
 func (x *expander) entry(rule RootRule, in instance) *Node {
 	n := rule.node
 	entry := &Node{File: n.File, Line: n.Line, Kind: Object}
@@ -371,7 +373,7 @@ func (x *expander) entry(rule RootRule, in instance) *Node {
 	return entry
 }
 
-// relativePath leads from a directory to a file. Both start at one place.
+// relativePath returns the path from dir to file. Both must be relative to the same directory.
 func relativePath(dir, file string) string {
 	from, to := segmentsOf(path.Clean(dir)), segmentsOf(path.Clean(file))
 	for len(from) > 0 && len(to) > 1 && from[0] == to[0] {
@@ -380,7 +382,8 @@ func relativePath(dir, file string) string {
 	return strings.Repeat("../", len(from)) + strings.Join(to, "/")
 }
 
-// name is by default the environment, then the other values in order.
+// name returns the name of an instance's root. The default joins the environment and then the other placeholders'
+// values.
 func (x *expander) name(rule RootRule, in instance, entry *Node) string {
 	var words []string
 	if n := rule.node.Get("name"); n != nil {

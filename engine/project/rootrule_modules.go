@@ -7,11 +7,12 @@ import (
 	"slices"
 )
 
-// ModuleFinder returns those of some directories that have no backend and that one of the roots calls or links to,
-// each with a directory that does so. All paths are relative to the workspace.
+// ModuleFinder returns those of dirs that are modules: they have no backend, and one of the roots calls or links to
+// them. Each maps to a directory that does so. All paths are relative to the workspace.
 type ModuleFinder func(dirs, roots []string) (users map[string]string, err error)
 
-// findModules runs before any root is declared, because a module lacks the files and the environment that its rule expects.
+// findModules finds the matched directories that are modules. It runs before any root is declared, because a module
+// lacks the files and the environment that its root rule expects.
 func (x *expander) findModules() (err error) {
 	find := x.Expansion.tree.Modules
 	if find == nil {
@@ -43,8 +44,8 @@ func (x *expander) findModules() (err error) {
 	return err
 }
 
-// skipsModules is false for a rule whose roots can be deployed without a backend block: a hook can write
-// one, and choudoufu has no state.
+// skipsModules reports whether a root rule ignores directories that look like modules. It does not if its roots can
+// lack a backend block: a hook can write one, and the tool choudoufu needs no state.
 func (x *expander) skipsModules(rule RootRule) bool {
 	binary := cmp.Or(rule.node.Get("binary"), &Node{Text: x.Binary}).Text
 	return rule.match != nil && rule.node.Get("hooks") == nil && (binary == "terraform" || binary == "tofu")
@@ -72,8 +73,8 @@ func (x *expander) isModule(rule RootRule, in instance) bool {
 	return len(x.Expansion.modules) > 0 && x.skipsModules(rule) && x.Expansion.modules[x.dirOf(rule, in)] != ""
 }
 
-// ModuleUser returns a directory that calls or links to one that the rules leave out as a module, or "".
-// Both are relative to the workspace.
+// ModuleUser returns a directory that calls or links to dir, if the root rules skipped dir as a module, and otherwise
+// "". Both are relative to the workspace.
 func (p Project) ModuleUser(dir string) string {
 	return cmp.Or(p.terraform().Expansion, &Expansion{}).modules[dir]
 }

@@ -9,16 +9,19 @@ import (
 	"time"
 )
 
-// RulesMember is the member of a pull request's plan that shows its changes to rules. No root can have this name.
+// RulesMember is the name under which a pull request's plan shows its changes to owner rules, policies and approval
+// settings. No root can have this name.
 const RulesMember = "(rules)"
 
-// LostRulesName names the rule that replaces those which cannot be read since a force push. Its only owner is Nobody.
+// LostRulesName names the owner rule that stands in for those which a force push made unreadable. Its only owner is
+// Nobody, so only an administrator's waiver meets it.
 const (
 	LostRulesName = "(lost in a force push)"
 	Nobody        = "(nobody)"
 )
 
-// Rule is an entry of x-bot.owners or, with a Check, of x-bot.policies. A nil selector selects everything.
+// Rule is an owner rule (an entry of x-bot.owners) or, with a Check, a policy (an entry of x-bot.policies). A nil
+// selector selects everything.
 type Rule struct {
 	Name    string   `json:"name"`
 	Envs    []string `json:"-"`
@@ -28,13 +31,13 @@ type Rule struct {
 	// Approvers approve, or waive a policy's denials. Nil means the environment's approvers.
 	Approvers    []string `json:"approvers,omitempty"`
 	MinApprovals int      `json:"minApprovals"`
-	// CodeOwners gives each root its Approvers.
+	// CodeOwners, if set, supplies the Approvers of each root.
 	CodeOwners *CodeOwners `json:"codeowners,omitempty"`
 	Check      Check       `json:"check,omitzero"`
 
 	also  []string // the commands of selected roots, and members that may be one under another name
 	files *Rule    // see forFiles
-	// exact says that chant has filled in Roots, so their case is right.
+	// exact reports that chant filled in Roots itself, so they are matched with their case.
 	exact bool
 }
 
@@ -45,11 +48,12 @@ type Check struct {
 	Command string        `json:"command,omitempty"`
 	Files   []string      `json:"files,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// ChangeSet says that it reads a member's change-set part, and not Terraform's plan. It then checks every kind of step.
+	// ChangeSet makes the check read chant's own description of a plan instead of Terraform's. It then checks every kind of
+	// step.
 	ChangeSet bool `json:"changeSet,omitempty"`
-	// WarnOnly turns denials, and a check that cannot run, into warnings. Only the server's rules set it.
+	// WarnOnly turns denials, and a check that cannot run, into warnings. Only central rules set it.
 	WarnOnly bool `json:"warnOnly,omitempty"`
-	// Content lists the Git hashes of Paths, so that editing a file changes the rule.
+	// Content lists the git hashes of Paths, so that editing one of those files counts as changing the policy.
 	Content string `json:"content,omitempty"`
 	// Commit is the commit that those files are read from. Users set neither field.
 	Commit   string   `json:"-"`
@@ -78,10 +82,10 @@ func (c Check) Paths() []string {
 	return paths
 }
 
-// IsPolicy reports whether the rule runs a check.
+// IsPolicy reports whether r is a policy, and not an owner rule.
 func (r Rule) IsPolicy() bool { return r.Check.Command != "" || len(r.Check.Policy) > 0 }
 
-// Selects reports whether the rule is about a member.
+// Selects reports whether r applies to a member of a plan.
 func (r Rule) Selects(member string) bool {
 	if member == RulesMember {
 		return false
@@ -95,24 +99,25 @@ func (r Rule) Selects(member string) bool {
 	return matchesAny(r.Roots, member)
 }
 
-// SelectsChange reports whether the rule is about one of some actions on a resource type.
+// SelectsChange reports whether r applies to one of the actions on a resource type.
 func (r Rule) SelectsChange(resourceType string, actions ...string) bool {
 	return matchesAny(r.Types, resourceType) && slices.ContainsFunc(actions, func(action string) bool { return matchesAny(r.Actions, action) })
 }
 
-// matchesAny ignores case, so that a rule for Prod guards prod.
+// matchesAny reports whether a glob matches name. It ignores case, so that an owner rule for Prod also guards prod.
 func matchesAny(globs []string, name string) bool {
 	return globs == nil || slices.ContainsFunc(globs, func(glob string) bool {
 		return MatchName(strings.ToLower(glob), strings.ToLower(name))
 	})
 }
 
-// MatchName reports whether a name matches a glob with * and ?. Case counts, as it must in a selector that grants.
+// MatchName reports whether a name matches a glob with * and ?. It is case-sensitive, as a pattern that grants access
+// must be.
 func MatchName(glob, name string) bool {
 	return glob == name || matchSegment([]rune(glob), []rune(name))
 }
 
-// Key is equal for equal rules.
+// Key returns a text that is equal for equal owner rules or policies.
 func (r Rule) Key() string {
 	text, _ := json.Marshal(r) //nolint:errchkjson // only text and integers
 	return fmt.Sprintf("%.16x", sha256.Sum256(text))
@@ -122,7 +127,7 @@ func hasRule(rules []Rule, r Rule) bool {
 	return slices.ContainsFunc(rules, func(other Rule) bool { return other.Name == r.Name && other.Key() == r.Key() })
 }
 
-// RulesOf returns the rules that are declared for an environment.
+// RulesOf returns the owner rules and policies that are declared for an environment.
 func (d *Declaration) RulesOf(env string) []Rule {
 	if d.Bot == nil {
 		return nil

@@ -130,7 +130,7 @@ func readPolicy(o object, rule *Rule) {
 	rule.Approvers, rule.Check = o.people("owners"), c
 }
 
-// checkMergeApproves refuses minApprovals 0 beside a rule that only a person can meet.
+// checkMergeApproves refuses "minApprovals": 0 together with a setting that only a person can meet.
 func (r *reader) checkMergeApproves(d *Declaration) {
 	next := "use 1, or drop that rule for this environment"
 	if d.ReviewRules {

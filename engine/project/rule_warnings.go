@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// RuleWarnings describes the rules that select nothing, or that no plan could pass.
+// RuleWarnings describes the owner rules and policies that select nothing, or that no plan could pass.
 func RuleWarnings(w *Workspace, exists func(path string) bool) (warnings []string) {
 	if w.Declaration == nil || w.Declaration.Bot == nil {
 		return nil
@@ -59,7 +59,7 @@ func (r Rule) codeOwnersWarnings(owned []Rule, mains []string) (warnings []strin
 	return warnings
 }
 
-// mainFiles returns the paths whose owners are those of the roots.
+// mainFiles returns the path of each root's main.tf, whose code owners are the root's.
 func mainFiles(w *Workspace) (files []string) {
 	for _, p := range w.Projects {
 		for _, at := range Locations(p) {

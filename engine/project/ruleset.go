@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// RuleSet is one commit's rules for one environment and project.
+// RuleSet has one commit's owner rules, policies and approval settings for one environment and workspace project.
 type RuleSet struct {
 	Commit string
 	Rules  []Rule
@@ -19,7 +19,7 @@ type RuleSet struct {
 	// Declaration is nil if the commit has no valid one. EnvName may be its default environment.
 	Declaration *Declaration
 	EnvName     string
-	// Members is needed only if a rule of one of the compared sets selects by root.
+	// Members says where each root and command is. It is needed only if ByRoot is true for one of the compared sets.
 	Members map[string]Location
 	// Inputs has the files of each member. See Rulebook.NeedsInputs.
 	Inputs map[string][]string
@@ -28,11 +28,11 @@ type RuleSet struct {
 // Location is the directory of a member, and the settings that choose its state.
 type Location struct {
 	Dir, State string
-	// Roots are those of a command's component, one a line. Their owners own the command too.
+	// Roots lists, one a line, the roots in a command's component. Their owners own the command too.
 	Roots string
 }
 
-// Locations returns those of a project's members.
+// Locations returns the location of each of a project's roots and commands.
 func Locations(p Project) map[string]Location {
 	all := map[string]Location{}
 	for _, c := range p.Components {
@@ -57,12 +57,12 @@ func Locations(p Project) map[string]Location {
 	return all
 }
 
-// ByRoot reports whether a rule depends on Members.
+// ByRoot reports whether an owner rule or policy depends on Members.
 func (s RuleSet) ByRoot() bool {
 	return slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Roots != nil || r.CodeOwners != nil })
 }
 
-// expand replaces each CODEOWNERS rule by one for each of the members that it gives owners.
+// expand replaces each owner rule that has a CODEOWNERS file with one for each member to which that file gives owners.
 func (s RuleSet) expand(members map[string]Location) (rules []Rule) {
 	for _, r := range s.Rules {
 		for name, at := range members {
@@ -88,7 +88,7 @@ func (s RuleSet) moved(other RuleSet) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Members)), func(name string) bool { return s.Members[name] == other.Members[name] })
 }
 
-// lostQuorum returns the environment's quorum as a rule, if a later set has a lower one.
+// lostQuorum returns the environment's quorum in the form of an owner rule, if a later set has a lower one.
 func (s RuleSet) lostQuorum(later RuleSet) []Rule {
 	if s.Env == nil || later.Env == nil && s.Env.MinApprovals <= 1 || later.Env != nil && later.Env.MinApprovals >= s.Env.MinApprovals {
 		return nil
@@ -96,14 +96,15 @@ func (s RuleSet) lostQuorum(later RuleSet) []Rule {
 	return []Rule{{Name: "minApprovals", Approvers: s.Env.Approvers, MinApprovals: s.Env.MinApprovals}}
 }
 
-// RuleChange is a rule that a later commit changes or removes, or whose roots it renames, moves or removes.
+// RuleChange is an owner rule or policy that a later commit changes or removes, or whose roots it renames, moves or
+// removes.
 type RuleChange struct {
 	Old Rule
 	New *Rule
-	// Moved has those roots.
+	// Moved names the roots that are renamed, moved or removed.
 	Moved []string
-	// From and To are set instead for a setting of the environment, which Old names. ByMerge reports that its
-	// approval needs no person.
+	// From and To are the old and new value if the change is to a setting of the environment, which Old then names. ByMerge
+	// reports that merging is enough to approve it.
 	From, To string
 	ByMerge  bool
 }
@@ -111,7 +112,7 @@ type RuleChange struct {
 // Changes returns what the set's owners have to approve before a later set replaces it.
 func (s RuleSet) Changes(later RuleSet) []RuleChange { return s.changes(later, nil) }
 
-// changes leaves out the files that get back their owners of an earlier set.
+// changes is Changes without the files that only get back the owners they had in an earlier set.
 func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	now, moved := later.expand(later.Members), s.moved(later)
 	if later.Env != nil {
@@ -132,8 +133,8 @@ func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange)
 	return slices.Concat(changes, s.fileChanges(later, earlier), s.weakenedSettings(later))
 }
 
-// successor returns what has become of a rule among the later ones of its name, or nil. The lines of a
-// CODEOWNERS file that match one root share a name.
+// successor returns the later version of an owner rule or policy, or nil. A name alone does not identify it, because
+// the CODEOWNERS lines that match one root share a name.
 func successor(r Rule, before, later []Rule) *Rule {
 	if hasRule(later, r) {
 		return &r
@@ -146,11 +147,12 @@ func successor(r Rule, before, later []Rule) *Rule {
 	return nil
 }
 
-// Rulebook is the rules of the base branch, then those of earlier commits that still hold.
+// Rulebook has the base branch's RuleSet, followed by those of earlier commits that are still in force because nobody
+// approved changing them.
 type Rulebook []RuleSet
 
-// For returns the rules for the plans of a commit. A rule whose root is gone also selects the
-// new and moved ones, because one of them may have its state.
+// For returns the owner rules and policies for the plans of a commit. One whose root is gone also selects the new and
+// moved roots, because one of them may have its state.
 func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 	byKey := map[string]int{}
 	for _, s := range b {
@@ -171,7 +173,8 @@ func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 	return rules
 }
 
-// Changes returns those of all sets, and the commits whose rules hold unless they are approved.
+// Changes returns the changes from each set to a later one, and the commits whose sets stay in force unless those
+// changes are approved.
 func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 	for i, s := range b {
 		own := slices.DeleteFunc(s.changes(later, b[i+1:]), func(c RuleChange) bool {
@@ -179,7 +182,7 @@ func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 				return hasRule([]Rule{known.Old}, c.Old) && slices.Equal(known.Moved, c.Moved) && known.From == c.From
 			})
 		})
-		// An environment that is missing may return with weaker rules.
+		// A missing environment could be declared again with weaker settings, so the old ones stay in force.
 		missing := later.Env == nil && s.Env != nil || later.Declaration == nil && s.Declaration != nil
 		if changes = append(changes, own...); len(own) > 0 || missing {
 			held = append(held, s.Commit)
@@ -188,7 +191,8 @@ func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 	return changes, held
 }
 
-// restores reports whether a later set gives up a version of a rule that nobody approved, for one that still holds.
+// restores reports whether a later set replaces a version of an owner rule or policy that nobody approved with an
+// earlier version that is still in force.
 func (b Rulebook) restores(rule string, unapproved, later RuleSet) bool {
 	named := func(c RuleChange) bool { return c.Old.Name == rule }
 	return slices.ContainsFunc(b, func(s RuleSet) bool {
@@ -196,7 +200,7 @@ func (b Rulebook) restores(rule string, unapproved, later RuleSet) bool {
 	})
 }
 
-// Owners returns everyone whom a rule names.
+// Owners returns every user and team that the rulebook names.
 func (b Rulebook) Owners() (all []string) {
 	for _, s := range b {
 		for _, r := range slices.Concat(s.Rules, s.lostQuorum(b[0])) {
@@ -211,7 +215,7 @@ func (b Rulebook) Owners() (all []string) {
 	return slices.Compact(all)
 }
 
-// Key changes when a plan would be checked by other rules. It is "" without any.
+// Key changes whenever a plan would be checked against other owner rules or policies. It is "" without any.
 func (b Rulebook) Key() string {
 	var keys []string
 	for _, s := range b {

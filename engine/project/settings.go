@@ -18,7 +18,7 @@ type approvalSettings struct {
 	authors         map[string]string
 }
 
-// settingsOf returns those of an environment, and whether the declaration has it. d may be nil.
+// settingsOf returns an environment's approval settings, and whether the declaration has it. d may be nil.
 func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 	if d == nil {
 		return approvalSettings{}, false
@@ -31,8 +31,9 @@ func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 	return approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env), shared: sharedGates(d.Identity, envs), authors: d.Authors()}, true
 }
 
-// settingsBefore is settingsOf for a declaration that precedes now. If it lacks the environment, that has its own
-// settings, but the declaration's review rule and identity block, and needs a person unless no environment did.
+// settingsBefore returns the settings that an earlier declaration had for the environment of now. If it lacks that
+// environment, the result is now with the declaration's review rule and identity block, and needs a person's approval
+// unless no environment did.
 func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, found bool) {
 	if old, had := d.settingsOf(now.Name); had || d == nil {
 		return old, had
@@ -58,15 +59,15 @@ func sharedGates(id *Identity, envs []Env) (gates []string) {
 	return gates
 }
 
-// setting is one of approvalSettings.
+// setting describes how one field of approvalSettings is compared and shown.
 type setting struct {
 	name   string
 	show   func(approvalSettings) string
 	weaker func(old, now approvalSettings) bool
 }
 
-// whoApproves are the settings that stay with a state when it moves to another environment. The quorum is one
-// too, but has the form of a Rule; see lostQuorum.
+// whoApproves are the settings that a state keeps when it moves to another environment. So does the quorum; see
+// lostQuorum.
 var whoApproves = []setting{
 	{"approvers", func(s approvalSettings) string { return cmp.Or(strings.Join(s.Approvers, ", "), "anyone") }, widerApprovers},
 	{
@@ -161,8 +162,8 @@ func moreSigners(old, now approvalSettings) bool {
 	return len(now.id.Signers) > 0 && !reflect.DeepEqual(commonSigners(before, now.id.Signers), now.id.Signers)
 }
 
-// admitsAnyKey reports whether keys can be added without an approval. That is so for the first ones of a signed gate,
-// because nobody could sign for them, and where every name is believed anyway.
+// admitsAnyKey reports whether signing keys can be added without an approval. That is so for a signed gate's first
+// keys, because nobody could sign for them, and where names are trusted without signatures anyway.
 func (s approvalSettings) admitsAnyKey(onServer bool) bool {
 	unlisted := len(cmp.Or(s.id, &Identity{}).Signers) == 0
 	if onServer || s.OnServer {
@@ -177,8 +178,8 @@ func opensFirstSigners(old, now approvalSettings) bool {
 	return onServer && !old.admitsAnyKey(onServer) && now.admitsAnyKey(onServer)
 }
 
-// LostRules names the approval rules of old, under the identity block oldID, that e lacks under id.
-// If there are none, an approval for e is also one under the rules of old.
+// LostRules names the approval settings that are stricter in old than in e, each with its identity block. If there are
+// none, an approval for e also satisfies old.
 func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
 	e.Central = nil // a server's signers are not those of the identity block
 	then, now := approvalSettings{Env: old, id: oldID}, approvalSettings{Env: e, id: id}
@@ -198,7 +199,8 @@ func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
 	return lost
 }
 
-// weakenedSettings returns the settings that a later set weakens, as changes to rules of the environment's approvers.
+// weakenedSettings returns the approval settings that a later set weakens, as changes that the environment's approvers
+// must approve.
 func (s RuleSet) weakenedSettings(later RuleSet) (changes []RuleChange) {
 	now, has := later.Declaration.settingsOf(s.EnvName)
 	if !has {
@@ -229,8 +231,8 @@ func (s approvalSettings) change(name, from, to string) RuleChange {
 	return RuleChange{Old: Rule{Name: name, Approvers: s.Approvers, MinApprovals: s.MinApprovals}, From: from, To: to, ByMerge: s.MergeApproves}
 }
 
-// Beside returns an environment and its identity block with the approval rules of an earlier declaration
-// holding too. An approver or a key then counts only if both have it.
+// Beside returns the environment and its identity block, tightened with the approval settings of an earlier
+// declaration. An approver or a key then counts only if both have it.
 func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
 	old, had := earlier.settingsBefore(approvalSettings{Env: e, id: id})
 	if !had {

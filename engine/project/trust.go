@@ -8,9 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// TrustChanged tells whether identity, security or x-bot mean something else in
-// head than in base. Writing a default out, or another order, changes nothing.
-// A nil declaration declares nothing.
+// TrustChanged reports whether the blocks identity, security or x-bot mean something else in head than in base. Writing
+// out a default, or reordering, changes nothing. Either may be nil.
 func TrustChanged(base, head *Declaration) bool {
 	b, h := orNothing(base), orNothing(head)
 	return b.ReviewRules != h.ReviewRules || !sameIdentity(b.Identity, h.Identity) || !sameBot(b.Bot, h.Bot)
@@ -76,8 +75,8 @@ func sameEnv(a, b Env) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// StricterEnv returns e with every rule at least as strict as that of other. Its
-// name, branch, gate, execution and vars stay: none is stricter than another.
+// StricterEnv returns e with each approval setting at least as strict as in other. It keeps e's name, branch, gate,
+// execution and vars, for which no value is stricter.
 func StricterEnv(other, e Env) Env {
 	e.ApplyOnMerge = other.ApplyOnMerge && e.ApplyOnMerge
 	e.RequireReview = other.RequireReview || e.RequireReview
@@ -103,8 +102,8 @@ func StricterEnv(other, e Env) Env {
 	return e
 }
 
-// stricterIdentity joins an identity block with a later one. A signer needs both classes of a gate and, unless anyKey is
-// true, a key that both blocks list.
+// stricterIdentity combines an identity block with a later one. A signer needs the classes that both ask for at a gate
+// and, unless anyKey is true, a key that both list.
 func stricterIdentity(a, b *Identity, anyKey bool) *Identity {
 	switch {
 	case b == nil:

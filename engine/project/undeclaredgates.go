@@ -14,8 +14,8 @@ type UndeclaredGate struct {
 	Misspelt bool
 }
 
-// UndeclaredGates returns the entries that name neither an environment's gate nor one of some others.
-// ParseDeclaration accepts them, because earlier commits have some.
+// UndeclaredGates returns the entries of identity.gates that name neither an environment's gate nor one of others.
+// ParseDeclaration accepts them, because old commits must still parse.
 func (d *Declaration) UndeclaredGates(others []string) (all []UndeclaredGate) {
 	if d.Identity == nil {
 		return nil

@@ -20,14 +20,14 @@ const (
 	UnitRelease UnitKind = "release"
 )
 
-// Unit is one thing a component changes and so claims.
+// Unit is one thing that a component deploys, such as a root. No other component may deploy it.
 type Unit struct {
 	Kind UnitKind
 	Name string
 }
 
-// Units returns what the component's deploy steps claim by a literal name;
-// references and defaults claim nothing.
+// Units returns the units that the component's deploy steps name literally. Names from references and defaults are left
+// out.
 func (c *Component) Units() []Unit {
 	var units []Unit
 	for _, s := range c.Steps() {
@@ -80,9 +80,8 @@ func badRootName(name string) string {
 	return ""
 }
 
-// DeployDigest is the digest of a component with no plannable step and of its
-// own gates (component-deploy): the composition as authored, its references
-// unresolved. release is the recorded digest a promote deploys, or empty.
+// DeployDigest returns the digest that is approved for a component when there is no plan. It hashes the component as
+// written, with references unresolved. release is the recorded digest that a promote deploys, or "".
 func (c *Component) DeployDigest(env string, vars map[string]digest.Value, release string) (digest.Digest, error) {
 	subject := map[string]digest.Value{
 		"environment": digest.StringOf(env),

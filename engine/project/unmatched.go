@@ -65,7 +65,7 @@ func (u *unmatched) bot(bot *Bot) {
 	}
 }
 
-// members leaves out a list that is derived from the environment's name.
+// members reports the entries of an environment's components that match nothing, unless the list is only the default.
 func (u *unmatched) members(field string, env Env, components []*Component) {
 	if u.Declaration.Bot.HasDefaults && slices.Equal(env.Components, []string{env.Name + "-*"}) {
 		return
@@ -82,7 +82,8 @@ func (u *unmatched) members(field string, env Env, components []*Component) {
 	}
 }
 
-// rule reports roots that exist only in other environments. RuleWarnings has those that do not exist.
+// rule reports the roots of an owner rule or policy that exist only in other environments. RuleWarnings reports those
+// that do not exist at all.
 func (u *unmatched) rule(r Rule, components []*Component) {
 	if r.Envs == nil || slices.Contains(r.Envs, "pr-*") {
 		return
@@ -99,7 +100,8 @@ func (u *unmatched) rule(r Rule, components []*Component) {
 	}
 }
 
-// codeOwners counts each root's main.tf as a file, because its owners are the root's. RuleWarnings has the unusable lines.
+// codeOwners reports the CODEOWNERS lines that match no file. Each root counts as having a main.tf, because that file's
+// owners are the root's.
 func (u *unmatched) codeOwners(c *CodeOwners) {
 	mains := indexPaths(mainFiles(u.Workspace))
 	warned := map[int]bool{}
@@ -119,7 +121,8 @@ func (u *unmatched) codeOwners(c *CodeOwners) {
 	}
 }
 
-// exclusions are not judged beside a Terragrunt stack, whose units are no files.
+// exclusions reports the globs of terraform.exclude that match nothing. It skips a project with a Terragrunt stack,
+// whose generated units are not among the files.
 func (u *unmatched) exclusions(p Project) {
 	if p.Config == nil || len(u.files.byName["terragrunt.stack.hcl"]) > 0 {
 		return
@@ -140,7 +143,8 @@ func (u *unmatched) exclusions(p Project) {
 // hookScript matches a command that starts with a file of the repository.
 var hookScript = regexp.MustCompile(`^\s*(\.\.?/[\w./-]+)(\s|$)`)
 
-// roots reports an item of a rule only if it matches nothing for all of the rule's roots.
+// roots reports the paths in the roots' settings that match nothing. For a root rule, it reports one only if that is so
+// for all of its roots.
 func (u *unmatched) roots(p Project) {
 	type item struct {
 		field string

@@ -12,13 +12,12 @@ import (
 type Workspace struct {
 	Declaration *Declaration
 	Projects    []Project
-	// Others are directories with a chant.config file that no member names, and
-	// members of kind workspace: they are projects of their own and nothing in
-	// them is planned here.
+	// Others are the directories in which nothing is planned here: those with a chant.config file that the workspace does
+	// not list, and nested workspaces.
 	Others []string
 }
 
-// Project is the root of the workspace or one of its members of kind chant.
+// Project is a workspace project: the top directory, or an entry of kind chant.
 type Project struct {
 	Member     string // "" for the root
 	Dir        string // relative to the workspace, "." for the root
@@ -61,8 +60,8 @@ func (s Step) inlineRoot() (Root, bool) {
 	return Root{Name: name, Dir: path.Clean(dir.Text), File: s.File, Line: dir.Line}, true
 }
 
-// MemberOf returns the member whose directory holds a workspace-relative path,
-// the deepest one; false when only the root does.
+// MemberOf returns the deepest workspace project whose directory contains a path. It reports false if only the top
+// directory does.
 func (d *Declaration) MemberOf(file string) (WorkspaceMember, bool) {
 	var owner WorkspaceMember
 	found := false
@@ -99,9 +98,8 @@ func (p Project) usesConfig(c *Component) bool {
 	})
 }
 
-// Validate checks a project as a whole: the graph, and that every root a step
-// names is declared once, claimed once and inside the checkout. The error is
-// Problems.
+// Validate checks a project as a whole: the dependency graph, and that every root that a step names is declared once,
+// deployed by one component and inside the checkout. The error is Problems.
 func (p Project) Validate() error {
 	ps := slices.Concat(p.plainProblems(), p.orderProblems(), dependencyProblems(p.Components))
 	claimed := make(map[string]Step, len(p.Roots))
