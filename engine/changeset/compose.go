@@ -9,10 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Compose joins parts into one document. It refuses a member named twice,
-// provisional or not, an entry that names another member than its part's, and two
-// entries of a member with one address and deposed key. No part at all is legal.
-// chantVersion may be empty.
+// Compose joins parts into one document. It refuses two members with one name, an entry that names another member than
+// its part's, and two entries of a member with the same address and deposed key. parts and chantVersion may be empty.
 func Compose(parts []Part, chantVersion string) (*Document, error) {
 	d := &Document{Schema: Schema, Contract: Contract, Chant: chantVersion}
 	entries := make([][]Entry, len(parts))
@@ -93,8 +91,8 @@ func (d *Document) Check() error {
 	return err
 }
 
-// Only is the document of the named members alone, with a digest of its own,
-// as a wave shows it. A name the document does not have is an error.
+// Only returns a document with just the named members, and a digest of its own. A name that d does not have is an
+// error.
 func (d *Document) Only(names ...string) (*Document, error) {
 	at := make(map[string]int, len(names))
 	parts := make([]Part, len(names))

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// SetDigest is the digest of {member, planDigest} over every member that is
-// not provisional, failed ones too. A member named twice is an error.
+// SetDigest returns the digest of the name and plan digest of every member that is not provisional, including failed
+// ones. A member named twice is an error.
 func SetDigest(members []Member) (digest.Digest, error) {
 	sorted := sortedMembers(members)
 	pairs := make([]digest.Value, 0, len(sorted))

@@ -1,6 +1,8 @@
-// Package changeset is the change-set document: the one typed form every
-// planner's output takes, its digests, and their verification.
-// It reads no planner's own format and does no I/O.
+// Package changeset defines the change set: one document with the planned changes of everything that a change affects,
+// whichever tool planned it. It computes and verifies the digests that approvals name.
+//
+// A member is one planned unit, such as a Terraform root, and an entry is its change to one resource. The package reads
+// no tool's own plan format, and does no I/O.
 package changeset
 
 import (
@@ -16,8 +18,8 @@ const (
 	Contract = 1
 )
 
-// Document is a composed change set. A gate over the whole run binds Digest,
-// which covers members, entries and side effects but not the summary.
+// Document is a change set. An approval of the whole run names Digest, which covers members, entries and side effects,
+// but not the summary.
 type Document struct {
 	Schema      string        `json:"$schema"`
 	Contract    int           `json:"contract"`
@@ -39,7 +41,7 @@ const (
 	Failed  Status = "failed"
 )
 
-// Member is one planned unit: a workspace member or a terraform root.
+// Member is one planned unit, such as a Terraform root.
 type Member struct {
 	Member  string `json:"member"`
 	Lexicon string `json:"lexicon"`
@@ -47,11 +49,10 @@ type Member struct {
 	Scope   string `json:"scope,omitempty"`
 	Status  Status `json:"status"`
 	Error   string `json:"error,omitempty"`
-	// PlanDigest is what a gate on this member alone binds; null when it has
-	// no plan.
+	// PlanDigest is the digest that an approval of this member alone names. It is nil if the member has no plan.
 	PlanDigest *digest.Digest `json:"planDigest"`
-	// Provisional marks a preview planned before what it reads applied. It is
-	// in no digest, so approving the document never approves it.
+	// Provisional marks a preview that was planned before the outputs that it reads were applied. No digest covers it, so
+	// approving the document never approves it.
 	Provisional  bool   `json:"provisional,omitempty"`
 	NativeDigest string `json:"nativeDigest,omitempty"`
 	Holes        []Hole `json:"holes"`
@@ -63,16 +64,16 @@ type Hole struct {
 	Address string `json:"address"`
 	Type    string `json:"type,omitempty"`
 	Reason  string `json:"reason"`
-	// Extra are fields this version does not know, or known ones left empty
-	// in an odd way; they are hashed as they stand.
+	// Extra has the fields that this version does not know, and known ones that were written as null or false. They are
+	// hashed unchanged.
 	Extra map[string]digest.Value `json:"-"`
 }
 
 // InputHole is the Type of a hole that stands for a read whose value is not known yet.
 const InputHole = "input"
 
-// ReadsUnknown tells that the member is such a hole itself, or has one: nothing of it is
-// covered by an approval of the document.
+// ReadsUnknown reports whether the member reads an output whose value is not known yet. An approval of the document
+// then covers none of it.
 func (m Member) ReadsUnknown() bool {
 	return slices.ContainsFunc(m.Holes, func(h Hole) bool { return h.Type == InputHole })
 }
@@ -122,8 +123,8 @@ const (
 	Forget  Action = "forget"
 )
 
-// Attribute is a top-level attribute the change writes. Unknown stands for
-// After when it is known only after apply; Sensitive for both values.
+// Attribute is a top-level attribute that the change writes. After is absent if Unknown is set, and both values are if
+// Sensitive is.
 type Attribute struct {
 	Path              string       `json:"path"`
 	Before            digest.Value `json:"before,omitzero"`
@@ -135,8 +136,7 @@ type Attribute struct {
 	Extra map[string]digest.Value `json:"-"` // as in Hole
 }
 
-// SideEffect is an action an apply runs beside the changes. In a part Member
-// is empty.
+// SideEffect is an action that an apply runs besides the changes. In a Part, its Member is empty.
 type SideEffect struct {
 	Member  string `json:"member,omitempty"`
 	Address string `json:"address"`
@@ -147,9 +147,8 @@ type SideEffect struct {
 	Extra map[string]digest.Value `json:"-"` // as in Hole
 }
 
-// Inexact is a number whose exact value its canonical text, and so every
-// digest, does not hold. Two plans of equal digest are equal only if these
-// are too. It is in no digest.
+// Inexact is a number that the canonical text rounds, so that no digest captures it exactly. Two plans with equal
+// digests are equal only if these are too.
 type Inexact struct {
 	Member  string `json:"member"`
 	Address string `json:"address"`
@@ -157,12 +156,11 @@ type Inexact struct {
 	Path    string `json:"path"`
 	Before  string `json:"before,omitempty"` // exact decimal text
 	After   string `json:"after,omitempty"`
-	// Sensitive: the values are withheld, so an equal digest alone never
-	// covers the member.
+	// Sensitive reports that the values are withheld, so an equal digest does not prove that two plans are equal.
 	Sensitive bool `json:"sensitive,omitempty"`
 }
 
-// Part is one adapter's output: a member and its changes.
+// Part is one member and its changes, as converted from a tool's plan.
 type Part struct {
 	Member      Member       `json:"member"`
 	Entries     []Entry      `json:"entries"`
@@ -195,8 +193,8 @@ func (d *Document) InexactOf(member string) []Inexact {
 	return filter(d.Inexact, func(i *Inexact) bool { return i.Member == member })
 }
 
-// filter copies only what it keeps: an entry is large, and a document is gone
-// through once for each member.
+// filter returns the items to keep, and copies no others. Entries are large, and a document is scanned once for each
+// member.
 func filter[T any](all []T, keep func(*T) bool) []T {
 	var kept []T
 	for i := range all {

@@ -8,16 +8,14 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// sortEntries checks entries and orders them by member, address, deposed key
-// and action. As none of these holds a NUL, that is the order of the one text they
-// make joined by NULs.
+// sortEntries checks entries and orders them by member, address, deposed key and action. None of these contains a NUL,
+// so that equals the order of the four joined by NULs.
 func (c *content) sortEntries(lists [][]Entry) ([]Entry, error) {
 	rank := make(map[string]int, len(c.members))
 	for i, m := range c.members {
 		rank[m.Member] = i
 	}
-	// Members are few and sorted already: entries are dealt to them, and only
-	// those of one member are compared.
+	// Members are few and already sorted, so bucket the entries by member and sort each bucket.
 	dealt := make([][]placed, len(c.members))
 	total := 0
 	for _, entries := range lists {
@@ -60,8 +58,7 @@ func checkEntry(e *Entry) error {
 	return nil
 }
 
-// placed is an entry with its address at hand: sorting a hundred thousand
-// would otherwise spend its time fetching entries from memory.
+// placed is an entry with a copy of its address, so that sorting a large document does not wait for memory.
 type placed struct {
 	address string
 	entry   *Entry

@@ -8,10 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Parse reads a document of this schema and contract. An error names the field
-// that is wrong. Fields it does not know are kept in entries, attributes,
-// holes and side effects, which the digest covers as they stand, and dropped
-// elsewhere. The summary is counted anew. Parse does not verify the digest.
+// Parse reads a document of this schema and contract. An error names the wrong field. Unknown fields are kept in
+// entries, attributes, holes and side effects, because the digest covers them there, and are dropped elsewhere. The
+// summary is recomputed. Parse does not verify the digest.
 func Parse(data []byte) (*Document, error) {
 	v, err := digest.Decode(data)
 	if err != nil {
@@ -25,8 +24,7 @@ func Parse(data []byte) (*Document, error) {
 	return d, nil
 }
 
-// ParsePart reads what an adapter wrote: {member, entries, sideEffects?,
-// inexact?}.
+// ParsePart reads the JSON of a Part: member and entries, and optionally sideEffects and inexact.
 func ParsePart(data []byte) (Part, error) {
 	v, err := digest.Decode(data)
 	if err != nil {
@@ -175,13 +173,13 @@ func inexactOf(o object) Inexact {
 	}
 }
 
-// reader keeps the first thing that is wrong.
+// reader records the first error of a parse.
 type reader struct {
 	err     error
 	scratch record
 }
 
-// object is a JSON object being read, and where it stands.
+// object is a JSON object that is being read, with its path.
 type object struct {
 	r  *reader
 	at string
@@ -274,9 +272,8 @@ func each[T any](o object, key string, required bool, read func(object) T) []T {
 	return items
 }
 
-// beyond are the properties that known does not write: those of a later
-// version, and ones written as null or false where this version writes none.
-// With them the object hashes as it stands.
+// beyond returns the properties that known lacks: those of a later version, and those written as null or false where
+// this version omits them. They are needed to hash the object as it was written.
 func (o object) beyond(known *record) map[string]digest.Value {
 	if o.r.err != nil || o.v.Len() == known.Len() {
 		return nil

@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// Summary counts a document and names its deletes and replacements. Provisional
-// members are in it; no digest covers it.
+// Summary counts a document's changes, and names its deletes and replacements. It includes provisional members. No
+// digest covers it.
 type Summary struct {
 	Members      int               `json:"members"`
 	Entries      int               `json:"entries"`
@@ -22,7 +22,7 @@ type Summary struct {
 // Counts is how often each action occurs.
 type Counts map[Action]int
 
-// Named is an entry the summary calls by name.
+// Named is an entry that the summary lists individually.
 type Named struct {
 	Member     string `json:"member"`
 	Address    string `json:"address"`

@@ -5,9 +5,9 @@ import (
 	"unicode/utf8"
 )
 
-// Builder gathers the properties of one object, in an order of the caller's
-// that JSON keeps and Object does not. Keys must be UTF-8 and all different.
-// The zero Builder is ready; after Object it must not be added to.
+// Builder collects the properties of one object. Its JSON method keeps the order in which they were added, and Object
+// sorts them. Keys must be distinct and valid UTF-8. The zero Builder is ready to use. Nothing may be added after
+// Object.
 type Builder struct{ t tree }
 
 // Text adds a string, as [StringOf] makes it.

@@ -38,9 +38,8 @@ func OfBytes(kind string, subjectJSON []byte) (Digest, error) {
 	return Of(kind, subject)
 }
 
-// Hash makes the digest of a subject too large to hold as one Value. The
-// caller writes the subject's canonical text piece by piece and answers for
-// the order of keys.
+// Hash computes the digest of a subject that is too large to hold as one Value. The caller writes the subject's
+// canonical text piece by piece, and must write keys in canonical order.
 type Hash struct {
 	kind string
 	w    writer
@@ -61,7 +60,7 @@ func newHash(kind string) *Hash {
 	return h
 }
 
-// Raw writes canonical text as it stands.
+// Raw writes text that is already canonical.
 func (h *Hash) Raw(text string) { h.raw(text) }
 
 func (h *Hash) raw(text string) { h.w.raw(text) }
@@ -82,7 +81,7 @@ func (h *Hash) Text(s string) {
 	h.w.string(h.text, false)
 }
 
-// Sum is the digest of what was written. It errs when a Value could not be.
+// Sum returns the digest of what was written, or the first error of Hash.Value.
 func (h *Hash) Sum() (Digest, error) {
 	if h.w.problem != "" {
 		return Digest{}, fmt.Errorf("digesting a %s: %w", h.kind, h.w.err())
@@ -107,7 +106,7 @@ type writer struct {
 	path    []string // innermost first
 }
 
-// flushAt is how much text gathers before it is hashed.
+// flushAt is how many bytes are buffered before they are hashed.
 const flushAt = 16 << 10
 
 func (w *writer) flush() {
@@ -198,8 +197,7 @@ func (w *writer) number(text []byte) bool {
 	return ok
 }
 
-// string writes text in quotes. Escaped are the quote, the backslash and what
-// is below U+0020, and nothing else.
+// string writes text in quotes. It escapes only the quote, the backslash and characters below U+0020.
 func (w *writer) string(text []byte, plain bool) {
 	w.buf = append(w.buf, '"')
 	if plain {

@@ -15,10 +15,9 @@ import (
 // few dozen levels.
 const maxDepth = 1000
 
-// Decode reads one JSON value that is all of data. Of a key that stands twice
-// the last wins, as in JavaScript. Refused, with the path or offset named: text
-// that is not JSON, more than one value, invalid UTF-8, a lone surrogate,
-// nesting deeper than 1000 and texts of 4 GiB. The Value does not alias data.
+// Decode parses data as exactly one JSON value. If a key occurs twice, the last wins, as in JavaScript. It refuses
+// invalid UTF-8, a lone surrogate, nesting deeper than 1000 and input of 4 GiB or more. An error names the path or the
+// offset. The Value does not alias data.
 func Decode(data []byte) (Value, error) {
 	if len(data) > math.MaxUint32 {
 		return Value{}, errors.New("JSON of 4 GiB or more")
@@ -30,17 +29,16 @@ func Decode(data []byte) (Value, error) {
 	return Value{&tree{text: p.text, cells: p.cells}, uint32(p.kept)}, nil
 }
 
-// parser is one run over text. Its methods return false after noting what is
-// wrong; callers add their step to the path on the way out.
+// parser is the state of one call of Decode. Its methods record what is wrong and return false, and each caller then
+// adds its own step to the error's path.
 type parser struct {
 	text    []byte // a copy of the input, in which strings are unescaped in place
 	pos     int
 	depth   int
 	checked bool // text is valid UTF-8 as a whole
 
-	// cells has room for every value there can be. Kids of closed containers
-	// fill it from the front, up to kept; kids of open ones lie from open to
-	// the end, the latest first.
+	// cells has room for every value that the input can hold. The children of closed containers fill it from the front, up
+	// to kept. Those of open containers lie from open to the end, the latest first.
 	cells      []cell
 	kept, open int
 
@@ -57,14 +55,14 @@ func newParser(data []byte) *parser {
 	}
 }
 
-// countValues is how many values data can hold: every one but the root follows
-// its own comma or opening bracket.
+// countValues returns an upper bound on the values in data: each but the outermost follows its own comma or opening
+// bracket.
 func countValues(data []byte) int {
 	most := 1 + bytes.Count(data, []byte{','}) + bytes.Count(data, []byte{'['}) + bytes.Count(data, []byte{'{'})
 	if most <= len(data)/12 {
 		return most
 	}
-	// Many: worth leaving out those that stand in strings.
+	// The bound is large, so it is worth counting again without the characters inside strings.
 	n := 1
 	for i := 0; i < len(data); i++ {
 		switch data[i] {
@@ -127,7 +125,7 @@ func (p *parser) peek() byte {
 	return p.text[p.pos]
 }
 
-// value reads the next value into c, of which it leaves the key alone.
+// value reads the next value into c, and leaves c's key unchanged.
 func (p *parser) value(c *cell) bool {
 	switch b := p.peek(); b {
 	case '"':
@@ -212,7 +210,7 @@ func (p *parser) container(c *cell, closing byte) bool {
 	return true
 }
 
-// keep moves the kids of a container that closes to the front, in order.
+// keep moves the children of a container that has just closed to the front of cells, in order.
 func (p *parser) keep(c *cell, base int, sorted bool) {
 	kids := p.cells[p.kept : p.kept+copy(p.cells[p.kept:], p.cells[p.open:base])]
 	p.open = base
@@ -224,10 +222,10 @@ func (p *parser) keep(c *cell, base int, sorted bool) {
 	p.kept += len(kids)
 }
 
-// keyOf is the key that c stands under.
+// keyOf returns c's key in its object.
 func (p *parser) keyOf(c *cell) []byte { return p.text[c.keyAt : c.keyAt+c.keyLen] }
 
-// sortKids orders kids by key and keeps the last of equal keys.
+// sortKids orders an object's children by key, and keeps the last of equal keys.
 func (p *parser) sortKids(kids []cell) []cell {
 	if len(kids) <= 24 {
 		p.insertionSort(kids)

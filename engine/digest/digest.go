@@ -20,8 +20,8 @@ const legacyPrefix = "sha256:"
 
 const hexLen = 2 * sha256.Size
 
-// Digest names a value by its canonical text. It is comparable, but == tells
-// the two prefixes apart; decisions use [Same]. The zero Digest is "none".
+// Digest identifies a value by the hash of its canonical text. == distinguishes the two prefixes, so compare with
+// [Same]. The zero Digest means none.
 type Digest struct{ text string }
 
 // Parse reads a digest of the form ^(?:jcs1-)?sha256:[0-9a-f]{64}$. Anything else
@@ -52,8 +52,7 @@ func (d Digest) Hex() string {
 	return d.text[len(d.text)-hexLen:]
 }
 
-// Short is the first 12 hex digits, for people. It identifies nothing: a twin
-// of it is found in seconds.
+// Short returns the first 12 hex digits, for display. Never compare them: a collision can be found in seconds.
 func (d Digest) Short() string {
 	if d.IsZero() {
 		return ""

@@ -9,11 +9,11 @@ import (
 // order of keys, numbers by exact decimal value. Absent is not null.
 func Equal(a, b Value) bool { return exactly.equal(a, b) }
 
-// EqualAsDoubles is the comparison of attribute values: numbers as IEEE
-// doubles, and null equal to absent at any depth.
+// EqualAsDoubles compares values the way attribute values are compared: numbers as IEEE doubles, and null equal to
+// absent at any depth.
 func EqualAsDoubles(a, b Value) bool { return asDoubles.equal(a, b) }
 
-// comparison says what Equal and EqualAsDoubles differ in.
+// comparison selects between Equal and EqualAsDoubles.
 type comparison bool
 
 const (
@@ -48,7 +48,7 @@ func (c comparison) equalNumbers(a, b string) bool {
 	if c == exactly {
 		return sameDecimal(a, b)
 	}
-	// Beyond the range both are infinite, as in JavaScript.
+	// A number beyond the range of a double becomes infinite, as in JavaScript.
 	x, _ := strconv.ParseFloat(a, 64)
 	y, _ := strconv.ParseFloat(b, 64)
 	return x == y

@@ -6,14 +6,11 @@ import (
 	"strings"
 )
 
-// maxExact is the number of significant decimal digits that every double
-// keeps apart.
+// maxExact is the number of significant decimal digits that a double always preserves.
 const maxExact = 15
 
-// isCanonicalNumber reports whether text, a JSON number, is surely its own
-// ECMAScript form: plain notation, at most 15 digits, no needless zeros. Two
-// such texts are never the same double, so the shortest text of the double is
-// this one. It may say false of other canonical texts.
+// isCanonicalNumber reports whether a JSON number is certain to be in its ECMAScript form already: plain notation, at
+// most 15 digits and no needless zeros. It may return false for other canonical numbers.
 func isCanonicalNumber(text []byte) bool {
 	digits := text
 	if digits[0] == '-' {
@@ -60,10 +57,8 @@ func appendDouble(buf []byte, text string) ([]byte, bool) {
 	return buf, true
 }
 
-// IsInexact reports whether v is a number whose exact value is not that of its
-// canonical text, so that two such numbers can share a digest:
-// 12345678901234567890 is one, 12345678901234567000 is not.
-// A number without a canonical text is inexact.
+// IsInexact reports whether v is a number that its canonical text rounds, so that two different numbers can share a
+// digest. 12345678901234567890 is inexact, and 12345678901234567000 is not. So is a number without a canonical text.
 func IsInexact(v Value) bool {
 	text, ok := v.NumberText()
 	if !ok || isCanonicalNumber([]byte(text)) {
@@ -105,7 +100,7 @@ func decimalOf(text string) decimal {
 
 func sameDecimal(a, b string) bool { return a == b || decimalOf(a) == decimalOf(b) }
 
-// shortNumber keeps a hostile number from filling an error.
+// shortNumber shortens a number for an error message.
 func shortNumber(text string) string {
 	if len(text) > 40 {
 		return text[:40] + "..."

@@ -22,8 +22,8 @@ func isWord(r rune) bool {
 	return 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '_' || r == '-'
 }
 
-// joinPath writes steps gathered innermost first, from the root "$". A hostile
-// path must not fill a log or a note, so its middle is cut.
+// joinPath formats a path from the root "$", given its steps innermost first. It cuts the middle of a long one, so that
+// hostile input cannot fill a log.
 func joinPath(steps []string) string {
 	const most = 300
 	var b strings.Builder

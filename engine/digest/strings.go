@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 )
 
-// string reads a string whose opening quote is next, and unescapes it where it
-// stands: no escape is shorter than the character it means.
+// string reads the string whose opening quote is next. It unescapes in place, which is safe because no escape is
+// shorter than its character.
 func (p *parser) string() (at, n uint32, plain, ok bool) {
 	start := p.pos + 1
 	end := plainRun(p.text, start)
@@ -30,8 +30,7 @@ func (p *parser) string() (at, n uint32, plain, ok bool) {
 	return uint32(start), uint32(end - start), plain, true
 }
 
-// plainRun is where the characters from i on that stand for themselves end. It
-// looks at eight bytes at a time while there are as many.
+// plainRun returns the end of the run of characters from i that need no unescaping. It checks eight bytes at a time.
 func plainRun(text []byte, i int) int {
 	for ; i+8 <= len(text); i += 8 {
 		if special := specialBytes(binary.LittleEndian.Uint64(text[i:])); special != 0 {
@@ -53,8 +52,8 @@ func specialBytes(x uint64) uint64 {
 	return ((x-ones*' ')&^x | (quote-ones)&^quote | (backslash-ones)&^backslash) & highs
 }
 
-// unescape moves the rest of a string, whose first escape or forbidden byte is
-// at i, to where it belongs and returns its end there.
+// unescape rewrites the rest of a string in place, from its first escape or forbidden byte at i, and returns its new
+// end.
 func (p *parser) unescape(i int) (end int, ok bool) {
 	end = i
 	for {
@@ -78,8 +77,7 @@ func (p *parser) unescape(i int) (end int, ok bool) {
 	}
 }
 
-// escape reads the escape whose letter is at i, and returns the character and
-// where the text goes on.
+// escape reads the escape whose letter is at i, and returns the character and the offset after it.
 func (p *parser) escape(i int) (rune, int, bool) {
 	if i == len(p.text) {
 		return 0, 0, p.fail(i, "unterminated string")

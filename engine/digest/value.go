@@ -21,7 +21,7 @@ const (
 	Array
 	Object
 
-	// reference is a cell that stands for a Value of another tree.
+	// reference marks a cell that points to a Value of another tree.
 	reference
 )
 
@@ -36,26 +36,24 @@ type Value struct {
 	i uint32
 }
 
-// tree holds values without a pointer per value, so that a plan of a million
-// values costs the collector nothing. Offsets are 32 bits wide; decode refuses
-// longer texts.
+// tree stores values without a pointer for each, so that a plan with a million values costs the garbage collector
+// nothing. Offsets have 32 bits, and Decode refuses longer input.
 type tree struct {
 	text  []byte
 	cells []cell
 	refs  []Value
 }
 
-// cell is one value and the key it stands under in an object. The kids of a
-// container are neighbours; those of an object are sorted by key in code-unit
-// order and no key stands twice.
+// cell is one value, with its key if it is in an object. The children of a container are adjacent. Those of an object
+// have distinct keys, sorted by UTF-16 code unit.
 type cell struct {
 	keyAt, keyLen uint32 // in text
-	// String: its characters in text. Number: its decimal text. Array and
-	// Object: the first kid in cells, and how many. reference: at is in refs.
+	// at and n locate the value: a range of text for a string or a number, a range of cells for an array or an object. For
+	// a reference, at is an index into refs.
 	at, n uint32
 	kind  Kind
 	truth bool
-	// plain: the characters need no escape in JSON, so writing them is a copy.
+	// plain and keyPlain report that the value or the key needs no escaping in JSON, so it can be copied.
 	plain, keyPlain bool
 }
 

@@ -21,7 +21,7 @@ func splitKeys(address string) (bare string, keys []string) {
 	}
 }
 
-// closingBracket returns -1 if open is, or if the bracket is not closed.
+// closingBracket returns the index of the bracket that closes the one at open, or -1 if there is none or open is -1.
 func closingBracket(address string, open int) int {
 	quoted := false
 	for i := open + 1; open >= 0 && i < len(address); i++ {
@@ -49,7 +49,7 @@ func decodeKey(key string) string {
 
 func unquoted(key string) string { return strings.TrimSuffix(strings.TrimPrefix(key, `"`), `"`) }
 
-// marker is an address as choudoufu writes it into tags. Like choudoufu, it ends a key at the
+// marker returns an address as the tool choudoufu writes it into resource tags. Like choudoufu, it ends a key at the
 // first closing bracket, even inside quotes.
 func marker(address string) string {
 	if !strings.Contains(address, "[") {

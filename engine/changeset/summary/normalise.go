@@ -67,8 +67,8 @@ func (n normaliser) text(s string) string {
 	return b.String()
 }
 
-// isWordAt requires a short token to touch a dash or underscore, so that the key 1 does not
-// match in 10.0.1.0.
+// isWordAt reports whether the token at s[i] is a whole word. A short token must touch a dash or an underscore, so that
+// the key 1 does not match in 10.0.1.0.
 func (t token) isWordAt(s string, i int) bool {
 	if !strings.HasPrefix(s[i:], t.text) {
 		return false
@@ -162,8 +162,8 @@ func (n normaliser) appendValue(buf []byte, v digest.Value, address string) []by
 	return append(buf, text...)
 }
 
-// ownMarker returns the placeholder for a tag in which choudoufu names the resource itself or its
-// estate, and "" for any other key. A long address continues in numbered tags.
+// ownMarker returns the placeholder for a tag in which the tool choudoufu names the resource or its deployment, and ""
+// for any other key. A long address continues in numbered tags.
 func (n normaliser) ownMarker(tags digest.Value, key, address string) string {
 	tag := func(key string) string { s, _ := tags.Get(key).Text(); return s }
 	written := ""

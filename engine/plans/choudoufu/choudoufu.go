@@ -1,5 +1,5 @@
-// Package choudoufu converts the output of `choudoufu live-plan-set -json` to change-set parts.
-// The plan of a single root is read by package terraform.
+// Package choudoufu converts the output of `choudoufu live-plan-set -json` to change-set parts. choudoufu is a tool
+// that can run in place of Terraform. Package terraform reads its plan of a single root.
 package choudoufu
 
 import (

@@ -33,7 +33,7 @@ type Entry struct {
 	UnobservedReason  string   `json:"unobservedReason,omitempty"`
 }
 
-// Evidence says where a resource was found. chant stores no snapshot of these kinds.
+// Evidence says where a resource was found.
 type Evidence struct {
 	Declared   bool `json:"declared"`
 	InSnapshot bool `json:"inSnapshot"`

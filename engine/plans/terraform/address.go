@@ -13,8 +13,7 @@ type place struct {
 	index              digest.Value // string, number or absent
 }
 
-// placeOf takes each part from the plan, or off the address where the plan
-// does not carry it.
+// placeOf returns the parts of a resource's address. It takes each from the plan, or else parses it from the address.
 func placeOf(resource digest.Value, address string) place {
 	var p place
 	kind, hasKind := resource.Get("type").Text()

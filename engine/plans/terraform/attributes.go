@@ -52,7 +52,7 @@ func unionKeys(objects ...digest.Value) []string {
 	return slices.Compact(keys)
 }
 
-// hasTrue reports whether true stands anywhere in v.
+// hasTrue reports whether v contains true at any depth.
 func hasTrue(v digest.Value) bool {
 	if b, ok := v.Bool(); ok {
 		return b
@@ -86,9 +86,8 @@ func marksOf(change digest.Value) marks {
 	return marks{change.Get("before_sensitive"), change.Get("after_sensitive")}
 }
 
-// hide reports whether the top-level attribute key must not be shown: it, or
-// anything in it, is marked on either side. Marks that are no object but hide
-// something cannot be aligned with attributes, and hide all of them.
+// hide reports whether the top-level attribute key must not be shown, because it or a part of it is marked sensitive on
+// either side. Marks that are not an object cannot be matched to attributes, so they hide all.
 func (m marks) hide(key string) bool {
 	for _, side := range []digest.Value{m.before, m.after} {
 		if side.Kind() != digest.Object && hides(side) || hides(side.Get(key)) {
@@ -98,8 +97,8 @@ func (m marks) hide(key string) bool {
 	return false
 }
 
-// hides reports whether a tree of marks hides anything. Empty containers and
-// false do not; what is no mark at all, such as a string, does.
+// hides reports whether a tree of sensitive marks hides anything. Empty containers and false do not. To be safe, an
+// unexpected value such as a string does.
 func hides(mark digest.Value) bool {
 	switch mark.Kind() {
 	case digest.Absent, digest.Null:

@@ -11,7 +11,8 @@ import (
 type Cause struct {
 	// Reason is Terraform's action_reason for a replacement that no attribute forces.
 	Reason string `json:"reason,omitempty"`
-	// ImportID is empty if it shares text with a sensitive value. IDAttributes share text with it.
+	// ImportID is the ID of an import. It is empty if it shares text with a sensitive value. IDAttributes are the
+	// attributes that share text with the ID.
 	ImportID     string   `json:"importId,omitempty"`
 	SensitiveID  bool     `json:"sensitiveId,omitempty"`
 	IDAttributes []string `json:"idAttributes,omitempty"`

@@ -12,7 +12,7 @@ import (
 // ErrNotPlan is returned for JSON that Part would misread as a plan without changes.
 var ErrNotPlan = errors.New("not a plan; run `terraform plan -out=FILE`, then `terraform show -json FILE`")
 
-// Check refuses JSON that is not a plan. It is separate from Part, whose result for {} is published.
+// Check refuses JSON that is not a plan. Part does not, because its result for {} is part of the published format.
 func Check(plan digest.Value) error {
 	has := func(key string) bool { return !plan.Get(key).IsNull() }
 	switch version := textOf(plan, "format_version"); {

@@ -15,7 +15,7 @@ type RunsCode struct {
 	// ProviderConfig is the digest of configuration.provider_config; zero when
 	// the plan has none.
 	ProviderConfig digest.Digest `json:"providerConfig,omitzero"`
-	// HasDeferredReads: data sources are read during the apply.
+	// HasDeferredReads reports that data sources are read during the apply.
 	HasDeferredReads bool `json:"hasDeferredReads,omitempty"`
 }
 

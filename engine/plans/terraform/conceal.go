@@ -21,9 +21,9 @@ const (
 // HiddenText replaces the parts of an old value that may be secret, where the new value is shown.
 const HiddenText = "(hidden)"
 
-// Exposures answers for the values of one plan.
+// Exposures says which values of one plan may contain a secret.
 type Exposures struct {
-	// Attribute is given an element of resource_changes, or of action_invocations.
+	// Attribute returns the exposure of an attribute, given an element of resource_changes or of action_invocations.
 	Attribute func(resource digest.Value, name string) Exposure
 	Output    func(name string) Exposure
 	// Imports says that the ID of an import may be secret.
@@ -164,7 +164,8 @@ func withoutNestedForcing(change digest.Value, key string) digest.Value {
 	return replaced(change, "replace_paths", digest.ArrayOf(paths...))
 }
 
-// AddDrift says again which changes undo drift, from the plan before [Conceal]. A hidden old value cannot show that.
+// AddDrift recomputes which changes undo drift from the plan before [Conceal], because hidden old values cannot show
+// that.
 func (d *Details) AddDrift(plan digest.Value) {
 	for address, own := range resources(plan) {
 		if len(own.Undone) == 0 {

@@ -38,7 +38,8 @@ func DestroyOrder(plan digest.Value, upstream map[string][]string) map[string][]
 		}
 		later = slices.Compact(slices.Sorted(slices.Values(later)))
 		for _, reader := range readers {
-			// A new object waits for the destroys of its dependencies, so one that precedes its own destroy would be a cycle.
+			// Terraform creates a new object only after the destroys of its dependencies, so linking a create_before_destroy reader
+			// would form a cycle.
 			if len(later) > 0 && !createsFirst[reader] {
 				order[reader] = later
 			}

@@ -14,7 +14,7 @@ type Details struct {
 	Moved        []Move         `json:"moved,omitempty"`
 	FailedChecks []FailedCheck  `json:"failedChecks,omitempty"`
 	Partial      []PartialValue `json:"partial,omitempty"`
-	// Volatile is the root's list of that name. Unmatched are its patterns that match nothing.
+	// Volatile is the root's volatile setting. Unmatched are those of its patterns that match nothing.
 	Volatile  []string  `json:"volatile,omitempty"`
 	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
 	Findings  []Finding `json:"findings,omitempty"`
@@ -22,7 +22,7 @@ type Details struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	// WaitReason says why a root cannot be planned with the new outputs that it reads.
 	WaitReason string `json:"waitReason,omitempty"`
-	// CloudReadAt is when the cloud was last read, if that was for an earlier plan.
+	// CloudReadAt is the time of the refresh, if the plan reused that of an earlier plan.
 	CloudReadAt time.Time `json:"cloudReadAt,omitzero"`
 	// Causes and Resources are by address. They are stored for notes, and left out of report files.
 	Causes    map[string]Cause    `json:"causes,omitempty"`

@@ -11,10 +11,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// PlanDigest is what a gate on this plan alone binds: every resource change,
-// complete and unredacted, and the output changes, whatever their order in the
-// plan. Versions, times, state, configuration and drift are not in it. Non-empty
-// action_invocations are.
+// PlanDigest returns the digest that an approval of this plan alone names. It covers every resource change, complete
+// and unredacted, the output changes and any action invocations, whatever their order. It does not cover versions,
+// times, state, configuration or drift.
 func PlanDigest(plan digest.Value) (digest.Digest, error) {
 	subject, err := projection(plan)
 	if err != nil {
@@ -27,7 +26,7 @@ func PlanDigest(plan digest.Value) (digest.Digest, error) {
 	return d, nil
 }
 
-// projection is what of a plan its digest covers.
+// projection returns the parts of a plan that its digest covers.
 func projection(plan digest.Value) (digest.Value, error) {
 	changes, err := array(plan, "resource_changes")
 	if err != nil {
@@ -89,8 +88,7 @@ func actionInvocations(items digest.Value) digest.Value {
 	return s.sorted()
 }
 
-// sortText is v as JavaScript joins it into a text: a missing address sorts as
-// "undefined".
+// sortText converts v to a string as JavaScript does, so a missing address sorts as "undefined".
 func sortText(v digest.Value) string {
 	if s, ok := v.Text(); ok {
 		return s

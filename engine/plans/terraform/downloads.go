@@ -18,7 +18,7 @@ type Download struct {
 	Pinned bool `json:"pinned,omitempty"`
 }
 
-// OnlyPinned returns the downloads that a commit determines.
+// OnlyPinned returns the downloads whose version the repository's code fixes.
 func OnlyPinned(all []Download) []Download {
 	return slices.DeleteFunc(slices.Clone(all), func(d Download) bool { return !d.Pinned })
 }

@@ -32,15 +32,15 @@ func undone(drift, change digest.Value, written []changeset.Attribute) (paths []
 	return paths
 }
 
-// onlyRegrouped reports whether a refresh has changed an object's own tags or labels, and not the whole set of them.
-// That follows an edit of the provider's defaults: it takes an old default for one of the object's own.
+// onlyRegrouped reports whether a refresh changed an object's own tags or labels, but not their combined set. That
+// happens after an edit of the provider's default tags, when an old default is taken for one of the object's own.
 func onlyRegrouped(drift digest.Value, attribute string) bool {
 	whole := map[string]string{"tags": "tags_all", "labels": "effective_labels", "terraform_labels": "effective_labels"}[attribute]
 	before := drift.Get("before").Get(whole)
 	return !before.IsNull() && digest.Equal(before, drift.Get("after").Get(whole))
 }
 
-// leafValue has no indexes in its path, because the elements of a set move.
+// leafValue is one scalar inside an attribute. Its path has no indexes, because the elements of a set move.
 type leafValue struct{ path, value string }
 
 // leafCounts is positive for the leaves that a change adds, and negative for those that it removes.
@@ -51,7 +51,8 @@ func (c leafCounts) addChange(change digest.Value, key string) {
 	c.add("", change.Get("after").Get(key), 1)
 }
 
-// add ignores what providers change by themselves in a refresh: null to a zero value, and the format of JSON.
+// add adds n to the count of each leaf of v. It ignores what providers change by themselves in a refresh: null becoming
+// a zero value, and reformatted JSON.
 func (c leafCounts) add(path string, v digest.Value, n int) {
 	if text, ok := v.Text(); ok {
 		if inner, err := digest.Decode([]byte(text)); err == nil {

@@ -16,18 +16,19 @@ type Evidence struct {
 	Outputs    []ValueEvidence    `json:"outputs,omitempty"` // those that change
 	Downloads  []Download         `json:"downloads,omitempty"`
 	Objections []Objection        `json:"objections,omitempty"`
-	// Actions has every invocation, also one without arguments. Earlier releases stored none.
+	// Actions has every invocation, even one without arguments. It is empty in old approvals.
 	Actions []ActionEvidence `json:"actions,omitempty"`
 	// Overlay has a hash of each upstream output that the plan took from the upstream's plan, by component.output.
 	Overlay map[string]string `json:"overlay,omitempty"`
-	// Hashed is set in a reader of a secret. Key is the [Key.ID] of its hashes, and of the keyed ones in Inputs.
+	// Hashed is set for a root that reads a secret output. Key is the [Key.ID] of its hashes, and of the keyed ones in
+	// Inputs.
 	Hashed []HashedValue `json:"hashed,omitempty"`
 	Key    string        `json:"key,omitempty"`
 	Inputs []Input       `json:"inputs,omitempty"`
-	// AtGate is set if a plan with [Evidence.Uncomparable] inputs was made to be applied. Only such a plan's approval
-	// accepts those inputs.
+	// AtGate is set if the plan has [Evidence.Uncomparable] inputs and was made to be applied, not as a preview. Only the
+	// approval of such a plan accepts those inputs.
 	AtGate bool `json:"atGate,omitempty"`
-	// Changed has the changed inputs of all members. It is no member's own; see cover.Side.ChangedInputs.
+	// Changed has the changed input files of all members. It is set only in one extra entry; see cover.Side.ChangedInputs.
 	Changed map[string][]string `json:"changed,omitempty"`
 }
 
@@ -95,7 +96,8 @@ func (v *ValueEvidence) setPlanned(p plannedValue) {
 	}
 }
 
-// resourceEvidence takes the planner's own marks too, because an ID that only chant hides can be hashed.
+// resourceEvidence returns the evidence for one change. own are Terraform's own marks, because an ID that only chant
+// hides can still be hashed.
 func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher) ResourceEvidence {
 	r := ResourceEvidence{Address: textOf(resource, "address"), Deposed: textOf(resource, "deposed")}
 	change := resource.Get("change")
@@ -158,8 +160,8 @@ func hashOfValues(before digest.Value, own marks) string {
 	return hashOf(digest.ObjectOf(values).String())
 }
 
-// Masked returns the evidence with a hash in place of each text that is secret under its key, and of
-// each that replace finds in a value.
+// Masked returns the evidence with hashes in place of secrets: each text for which secret is true, and each part of a
+// value that replace finds.
 func (e *Evidence) Masked(secret func(key, text string) bool, replace func(digest.Value, func(string) string) digest.Value) *Evidence {
 	if e == nil {
 		return nil

@@ -25,7 +25,8 @@ type Finding struct {
 	Output string `json:"output,omitempty"`
 }
 
-// Objection is a policy's denial, which its owners can waive, or a change to a rule, which they have to approve.
+// Objection is a policy's denial, which its owners can waive, or a change to an owner rule or a policy, which they must
+// approve.
 type Objection struct {
 	Rule    string   `json:"rule"`
 	Message string   `json:"message"`
@@ -34,7 +35,7 @@ type Objection struct {
 	Change  bool     `json:"change,omitempty"`
 }
 
-// The built-in rules.
+// The names of chant's built-in policies.
 const (
 	// SameObjectRule denies the destroy of an object that another root has or creates.
 	SameObjectRule = "same-object"
@@ -42,11 +43,12 @@ const (
 	LostStateRule = "lost-state"
 	// StoredVariableRule denies a plan that would apply a variable of the plan credentials in place of the apply's.
 	StoredVariableRule = "stored-variable"
-	// PlanIdentityRule denies a plan that may give a right to the identity that every pull request has.
+	// PlanIdentityRule denies a plan that may grant a permission to the plan credentials, which every pull request can use.
 	PlanIdentityRule = "plan-identity"
 )
 
-// ByPolicy reports whether an objection follows from the member's plan alone, so that a plan without it is free of it.
+// ByPolicy reports whether an objection follows from the member's plan alone, so that it ends once a new plan no longer
+// has it.
 func (o Objection) ByPolicy() bool {
 	return !o.Change && o.Rule != SameObjectRule && o.Rule != LostStateRule
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// GroupPlans takes the plan of a root that calls each member as a module apart:
-// each member's own plan, with its own addresses, in the order of ids. A change
-// that is no member's is an error: it would be shown to nobody.
+// GroupPlans splits the plan of a generated root, which calls each member of a group as a module, into each member's
+// own plan with its own addresses, in the order of ids. A change that belongs to no member is an error, because nobody
+// would be shown it.
 func GroupPlans(plan digest.Value, ids []string) ([]digest.Value, error) {
 	plans := make([]digest.Value, len(ids))
 	for i, id := range ids {
@@ -85,7 +85,7 @@ func memberPlan(plan digest.Value, id string) digest.Value {
 	return digest.ObjectOf(fields)
 }
 
-// ownOf are the list's items that are the member's, in its own addresses.
+// ownOf returns the list's items that belong to a member, with the member's own addresses.
 func (l groupList) ownOf(list digest.Value, id string) digest.Value {
 	if list.IsNull() {
 		return digest.Value{}
@@ -106,8 +106,8 @@ func (l groupList) ownOf(list digest.Value, id string) digest.Value {
 	return digest.ArrayOf(own...)
 }
 
-// ownAddresses are an item's addresses without the module it is called as. A
-// trigger is within the member, since configuration refers to its own module.
+// ownAddresses strips the member's module from an item's addresses. An action's trigger is in the same member, because
+// configuration can refer only to its own module.
 func ownAddresses(item digest.Value, id string) digest.Value {
 	trigger := item.Get("lifecycle_action_trigger")
 	if !trigger.IsAbsent() {
@@ -130,8 +130,8 @@ func ownAddress(v digest.Value, id, key string) digest.Value {
 	return replaced(v, key, digest.StringOf(own))
 }
 
-// ownProviders are the provider configurations of a member: "module.m1:aws" is
-// its own "aws", "module.m1.module.x:aws" that of a module of its.
+// ownProviders returns a member's provider configurations under its own keys: "module.m1:aws" becomes "aws", and
+// "module.m1.module.x:aws" becomes "module.x:aws".
 func ownProviders(providers digest.Value, id string) digest.Value {
 	own := map[string]digest.Value{}
 	for i, key := range providers.Keys() {
@@ -179,8 +179,7 @@ func Hide(plan digest.Value) digest.Value {
 	return replaced(replaced(plan, "resource_changes", digest.ArrayOf(hidden...)), "output_changes", digest.ObjectOf(outputs))
 }
 
-// GroupDigest is what a gate on any member of a group binds: the plans of all of
-// them, by member.
+// GroupDigest returns the digest that an approval of any member of a group names. It covers the plans of all members.
 func GroupDigest(group string, plans map[string]digest.Value) (digest.Digest, error) {
 	names := make([]string, 0, len(plans))
 	for name := range plans {
@@ -204,9 +203,8 @@ func GroupDigest(group string, plans map[string]digest.Value) (digest.Digest, er
 	return d, nil
 }
 
-// Unchanged tells whether a member's part of a plan, by which something else may
-// change, changes nothing of it: only no-ops, none of them moved or imported, no
-// output and nothing deferred.
+// Unchanged reports whether a member's part of a group's plan changes nothing: it has only no-ops, none of them moved
+// or imported, no output change and nothing deferred.
 func Unchanged(plan digest.Value) bool {
 	changes := plan.Get("resource_changes")
 	for i := range changes.Len() {

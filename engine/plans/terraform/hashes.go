@@ -11,7 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Key makes hashes that nobody can test a guess against without it. It may be empty.
+// Key is the secret for hashing hidden values. Without it, nobody can test a guess against such a hash. It may be
+// empty.
 type Key []byte
 
 // Hash returns the keyed hash of some texts, or "" without a key.
@@ -27,7 +28,8 @@ func (k Key) Hash(texts ...string) string {
 // ID tells keys apart. It is "" without a key.
 func (k Key) ID() string { return fmt.Sprintf("%.8s", k.Hash("id")) }
 
-// HashedValue lets two plans be compared in a value that one of them hides, although Terraform does not mark it.
+// HashedValue has the hashes of a value that chant hides although Terraform does not mark it sensitive, so that two
+// plans can still be compared.
 type HashedValue struct {
 	// Address is that of a resource or an action, or [OutputsAddress].
 	Address string `json:"address"`
@@ -48,7 +50,7 @@ type HashedValue struct {
 const OutputsAddress = "output"
 
 // Input is an output of another root that reaches a provider or a provisioner, whose arguments no plan shows. In a step
-// other than a root, it is a change whose values are hidden.
+// that is not a root, it is a change whose values are hidden.
 type Input struct {
 	// Name is that of the output, or the address of the change.
 	Name   string `json:"name"`
@@ -134,12 +136,12 @@ func sidesOf(change digest.Value, path string) sides {
 	return sides{change.Get("before").Get(path), planned, marksOf(change).hide(path)}
 }
 
-// resource is given the change's evidence, which is nil if it has none.
+// resource hashes the hidden values of one change. r is its evidence, or nil.
 func (h *hasher) resource(at HashedValue, change, shown digest.Value, r *ResourceEvidence) {
 	action, _, _ := actionOf(change.Get("actions")) // Part reports an unknown action
 	written := attributes(action, change)
 	var computed digest.Value
-	// A version that has moved is the only sign that an update overwrites a sensitive value which someone has changed.
+	// A computed version number can be the only sign that an update overwrites a sensitive value that someone has changed.
 	if r != nil && (action == changeset.Replace || !slices.ContainsFunc(written, isSensitive)) {
 		computed = r.Computed
 	}
@@ -206,7 +208,7 @@ func (h *hasher) action(address string, invocation, shown digest.Value) {
 	}
 }
 
-// add leaves out what Terraform marks. compared is the part of the old value that counts.
+// add hashes one value, unless Terraform marks it sensitive. compared is the part of the old value that counts.
 func (h *hasher) add(at HashedValue, own, shown sides, compared digest.Value) {
 	if own.marked {
 		return

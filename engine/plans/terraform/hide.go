@@ -33,7 +33,7 @@ func HideWhere(plan digest.Value, secret func(digest.Value) bool) digest.Value {
 	return replaced(replaced(plan, "resource_changes", digest.ArrayOf(resources...)), "output_changes", outputs)
 }
 
-// markUnmarked finds the partly sensitive attributes whose other parts have a secret too.
+// markUnmarked marks the partly sensitive attributes whose other parts contain a secret too.
 func markUnmarked(change digest.Value, secret func(digest.Value) bool) digest.Value {
 	for _, key := range unionKeys(change.Get("before"), change.Get("after")) {
 		if !marksOf(change).hide(key) {

@@ -16,7 +16,7 @@ var identifying = regexp.MustCompile(`(?i)^(sid|kind|type|effect|(not_?|rule_?)?
 // Identifies reports whether a field of this name says what an object is, or whom and what it allows.
 func Identifies(name string) bool { return identifying.MatchString(name) }
 
-// lostWith matches the further attributes that are shown of an object which is destroyed.
+// lostWith matches the further attributes that are shown for an object that is destroyed.
 var lostWith = regexp.MustCompile(`^(arn|description|tags|labels|ingress|egress|rules?)$|policy(_arn)?$`)
 
 // nestedNames are where some providers have an object's name. A block is a list of one element.
@@ -56,7 +56,8 @@ func identity(action changeset.Action, change digest.Value) (values map[string]d
 	return values, omitted
 }
 
-// hasOwnID is false if the ID repeats another attribute, which may be secret. An import has its ID in its Cause.
+// hasOwnID reports whether an object's ID may be shown. It may not if it repeats another attribute, which could be
+// secret. An import has its ID in its Cause.
 func hasOwnID(change digest.Value) bool {
 	before := change.Get("before")
 	return change.Get("importing").IsNull() && !sharesText(replaced(before, "id", digest.Value{}), textOf(before, "id"))

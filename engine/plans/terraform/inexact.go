@@ -6,9 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/internal/planjson"
 )
 
-// inexact lists every number the plan digest covers whose exact value its
-// canonical text does not hold. Entries without
-// attributes have them too, for the digest covers their values as well.
+// inexact lists every number that the plan digest covers and that its canonical text rounds. That includes entries
+// without attributes, whose values the digest covers too.
 func inexact(member string, plan digest.Value) []changeset.Inexact {
 	var list []changeset.Inexact
 	changes := plan.Get("resource_changes")

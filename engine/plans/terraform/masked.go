@@ -85,7 +85,8 @@ func mapItems(v digest.Value, item func(i int, key string) digest.Value) digest.
 	return digest.ObjectOf(fields)
 }
 
-// masker numbers the hidden parts of one attribute. A hash would let a reader guess them.
+// masker replaces the sensitive parts of one attribute with numbered placeholders. With hashes, a reader could guess
+// them.
 type masker struct {
 	numbers map[string]int
 	secrets secretTexts

@@ -6,11 +6,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Moves are the outputs that do not stand once the plan is applied, as far as it is
-// known which: those it gives another value, those whose value is known only after
-// the apply, and those it removes. They are dot paths as a reader writes them, sorted:
-// an output, or the part of an object that moves. One with anything sensitive in it is
-// named as a whole, for its keys may be secret too.
+// Moves returns the outputs that applying the plan may change: those that get another value, that are known only after
+// the apply, or that are removed. They are sorted dotted paths, each an output or the changing part of an object. An
+// output with anything sensitive in it is named as a whole, because its keys may be secret too.
 func Moves(plan digest.Value) []string {
 	changes := plan.Get("output_changes")
 	var moved []string
@@ -24,8 +22,8 @@ func Moves(plan digest.Value) []string {
 	return moved
 }
 
-// movedPaths compares two sides of one value. Only objects are looked into: no read
-// goes into a list.
+// movedPaths compares the old and new side of one value. It descends only into objects, because no reference reads into
+// a list.
 func movedPaths(path string, before, after, unknown digest.Value, within bool) []string {
 	whole, _ := unknown.Bool()
 	if !within || whole || before.Kind() != digest.Object || after.Kind() != digest.Object {

@@ -34,10 +34,9 @@ func PlannerOf(binary string) string {
 	return "terraform"
 }
 
-// Part is the change-set part of a plan, under the name of its member. Every
-// resource change is one entry, in the plan's order. An action this version does
-// not know is an error that quotes it; an errored plan is a failed member that
-// keeps its entries and digest; what was deferred is a hole.
+// Part converts a plan to the change-set part of a member. Each resource change becomes one entry, in the plan's order,
+// and each deferred change a hole. An unknown action is an error. An errored plan gives a failed member that keeps its
+// entries and digest.
 func Part(member string, plan digest.Value, opts Options) (changeset.Part, error) {
 	if opts.Planner == "" {
 		opts.Planner = "terraform"
@@ -74,8 +73,8 @@ func Part(member string, plan digest.Value, opts Options) (changeset.Part, error
 	return part, nil
 }
 
-// array is a list of the plan. Absent or null is an empty one; anything else
-// is an error, for reading it as empty would hide changes.
+// array returns a list of the plan, which is empty if it is absent or null. Any other type is an error, because reading
+// it as empty would hide changes.
 func array(plan digest.Value, key string) (digest.Value, error) {
 	v := plan.Get(key)
 	if !v.IsNull() && v.Kind() != digest.Array {
@@ -136,8 +135,7 @@ func shorten(s string) string {
 	return strings.ToValidUTF8(s[:most], "") + "..."
 }
 
-// region is where the change lands. Unlike the published adapter it is left
-// out when the plan marks it sensitive.
+// region returns the region of a change, or "" if the plan marks it sensitive.
 func region(change digest.Value) string {
 	if marksOf(change).hide("region") {
 		return ""
@@ -179,8 +177,8 @@ func sideEffects(plan digest.Value) []changeset.SideEffect {
 	return effects
 }
 
-// holes are the deferred changes, each with its reason. A plan that says it is
-// incomplete without saying where is one hole, for the member.
+// holes returns the deferred changes, each with its reason. A plan that is incomplete without saying where has one hole
+// for the whole member.
 func holes(member string, plan digest.Value) []changeset.Hole {
 	holes := []changeset.Hole{}
 	for _, list := range []struct{ deferred, of string }{

@@ -14,10 +14,10 @@ import (
 type Refresh struct {
 	// Drift is a hash of the differences that could change what a plan does, or "" if there are none.
 	Drift string `json:"drift,omitempty"`
-	// Mattered says that the plan's own changes involved a difference, even if that is no drift.
+	// Mattered reports that the plan's own changes involved a refreshed value, even one that does not count as drift.
 	Mattered bool `json:"mattered,omitempty"`
-	// Stale has the attributes that differ, also harmlessly, by hash of the instance's address
-	// and of that address without keys.
+	// Stale has the attributes that the refresh changed, even harmlessly. They are keyed by the hash of the instance's
+	// address, and by that of the address without instance keys.
 	Stale map[string][]string `json:"stale,omitempty"`
 }
 
@@ -68,7 +68,8 @@ func storedAddress(resource digest.Value) string {
 	return textOf(resource, "address")
 }
 
-// driftOf hashes the objects that differ in a value that not only their provider sets. It returns "" if none does.
+// driftOf hashes the objects in which a refresh changed a value that is not merely computed by the provider. It returns
+// "" if there are none.
 func driftOf(changed []digest.Value, schemas digest.Value) string {
 	var lines []string
 	for _, resource := range changed {
@@ -88,7 +89,8 @@ func driftOf(changed []digest.Value, schemas digest.Value) string {
 	return hashOf(strings.Join(lines, "\n"))
 }
 
-// normalised undoes what providers change by themselves in a refresh: null to a zero value, and the format of JSON.
+// normalised removes the differences that providers cause by themselves in a refresh: null becoming a zero value, and
+// reformatted JSON.
 func normalised(v digest.Value) digest.Value {
 	if text, ok := v.Text(); ok {
 		if inner, err := digest.Decode([]byte(text)); err == nil && inner.Len() > 0 {

@@ -88,7 +88,8 @@ func nestedForcing(change digest.Value) map[string][]string {
 	return all
 }
 
-// pathText ends at a sensitive value, whose keys are secret too, and at a set, whose keys are its elements.
+// pathText formats a path. It stops at a sensitive value, whose keys are secret too, and at a set, whose keys are its
+// elements.
 func pathText(path digest.Value, m marks) string {
 	var text strings.Builder
 	for _, step := range items(path) {

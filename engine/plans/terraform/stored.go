@@ -33,7 +33,7 @@ type Stored struct {
 	// Workspaces are those of the backend, if they were asked for.
 	Workspaces []string `json:"-"`
 
-	// creates and deletes are those of the plan's resource changes that a Twin can be among.
+	// creates and deletes are the plan's resource changes that Twin compares.
 	creates, deletes []digest.Value
 }
 
@@ -77,7 +77,7 @@ func isDelete(action digest.Value) bool {
 	return text == "delete"
 }
 
-// SetDestroys takes objects as in Objects.
+// SetDestroys sets Destroys from a map in the form of Objects.
 func (s *Stored) SetDestroys(objects map[string]string) {
 	if len(objects) == 0 {
 		return
@@ -142,7 +142,8 @@ func StoredIn(state digest.Value) *Stored {
 	return s
 }
 
-// addObject includes the ARN, because many IDs are names that repeat in each account.
+// addObject records an object's identity. That includes the ARN, because many IDs are names that repeat in each
+// account.
 func addObject(objects map[string]string, resource, values digest.Value) {
 	if kind, id := textOf(resource, "type"), textOf(values, "id"); id != "" {
 		objects[kind+" "+id+" "+textOf(values, "arn")] = kind + "." + textOf(resource, "name")

@@ -1,5 +1,5 @@
-// Package warden converts a warden's reconcile plan, as `github-warden reconcile --plan-json`
-// writes it, to a change-set part.
+// Package warden converts the plan of a warden, a tool that manages an organisation on a forge, to a change-set part.
+// It reads the output of `github-warden reconcile --plan-json`.
 package warden
 
 import (

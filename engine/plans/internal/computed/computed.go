@@ -14,7 +14,8 @@ import (
 
 var (
 	wordStart = regexp.MustCompile(`([a-z0-9])([A-Z])`)
-	// Many IDs are names, so only a second ID or the creation time tells a restored object from the original.
+	// identifying matches the computed attributes that still identify an object. Many IDs are names, so only a second ID or
+	// the creation time tells a restored object from the original.
 	identifying = regexp.MustCompile(`(^|_)(id|arn|[gu]?uid|self_link(_\w+)?)$|(^|_)(created?|creation)(_|$)`)
 )
 

@@ -20,9 +20,8 @@ func InexactIn(entries []changeset.Entry) []changeset.Inexact {
 	return list
 }
 
-// Inexact lists the inexact numbers at and below path, before and after side
-// by side. A hidden place gives one item without values, and without the keys
-// inside it, which may be as secret.
+// Inexact lists the numbers at and below path that a digest rounds, with their old and new values. If hidden is set, it
+// returns one item without values or inner keys, which may be secret too.
 func Inexact(place changeset.Inexact, path string, hidden bool, before, after digest.Value) []changeset.Inexact {
 	w := inexactWalk{place: place}
 	w.walk(path, before, after)

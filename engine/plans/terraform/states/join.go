@@ -8,9 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Join is the state of the root above: every resource, output and check result
-// of each member under its module. Its lineage follows from all it holds, so a
-// plan made against it fits no other; its serial is 1.
+// Join returns the state of the generated root: every resource, output and check result of each member, under its
+// module. Its serial is 1. Its lineage is a hash of its content, so a plan made against it fits no other state.
 func Join(members []Member) (digest.Value, error) {
 	if err := checkIDs(members); err != nil {
 		return digest.Value{}, err
@@ -50,8 +49,7 @@ func Join(members []Member) (digest.Value, error) {
 	return digest.ObjectOf(joined), err
 }
 
-// results are check results as terraform writes them, but always in one order: a state
-// has one lineage, however it was pulled.
+// results sorts check results, so that the joined state has the same lineage however its parts were pulled.
 func results(checks []digest.Value) digest.Value {
 	if len(checks) == 0 {
 		return digest.NullValue()
@@ -59,14 +57,13 @@ func results(checks []digest.Value) digest.Value {
 	return orderedChecks(digest.ArrayOf(checks...))
 }
 
-// lineageOf is a lineage, in the form of a UUID, that follows from the members
-// and from what they hold.
+// lineageOf derives a lineage, in the form of a UUID, from the members and their states.
 func lineageOf(joined map[string]digest.Value, members []Member) (string, error) {
 	subject := []digest.Value{digest.ObjectOf(joined)}
 	for _, m := range members {
 		subject = append(subject, digest.StringOf(m.ID), m.State.Get("lineage"), m.State.Get("serial"))
 	}
-	// As text, in which numbers are exact.
+	// Hash it as text, so that large numbers are not rounded.
 	d, err := digest.Of("terraform-group-state", digest.StringOf(digest.ArrayOf(subject...).String()))
 	if err != nil {
 		return "", fmt.Errorf("naming the joined state: %w", err)
@@ -93,9 +90,9 @@ func (m Member) under() rewriting {
 // its source, and its alias. What older versions wrote is refused.
 var providerForm = regexp.MustCompile(`^((?:module\.[^.\[\]]+\.)*)(provider\["[^"\]]+"\](?:\.[^.\[\]]+)?)(\[.*\])?$`)
 
-// providerUnder is the configuration's own address where the member's code has
-// it, and the root's above where it doesn't: a resource that its code no longer
-// has is destroyed with the one that its state names.
+// providerUnder returns a provider configuration's address in the joined state: inside the member's module if its code
+// has it, and otherwise in the generated root. A resource that was removed from the code is destroyed with the provider
+// that its state names.
 func (m Member) providerUnder(provider string) (string, error) {
 	parts := providerForm.FindStringSubmatch(provider)
 	if parts == nil {

@@ -9,7 +9,7 @@ import (
 // Fate is what became of one resource instance between two states of a root.
 type Fate int
 
-// Fates. A tainted instance, and one whose old object is left, is not finished.
+// The fates. A tainted instance, or one with a deposed object, is not finished.
 const (
 	Untouched  Fate = iota
 	Finished        // made, changed or gone
@@ -55,8 +55,7 @@ func (p Progress) Of(address string) Fate {
 	return Finished
 }
 
-// instances are the objects of each resource instance by its address; more than
-// one where an old object is left.
+// instances returns the objects of each resource instance by address. There are several if one is deposed.
 func instances(state digest.Value) map[string]digest.Value {
 	all := map[string][]digest.Value{}
 	resources := state.Get("resources")

@@ -10,10 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Split takes apart what became of a joined state: each member's new state by
-// its id, with the member's lineage and one serial above the one it was joined
-// with. Dependencies on other members are dropped. A resource, output or
-// provider that is no member's is an error.
+// Split divides a joined state into each member's new state, by ID. Each has the member's lineage, and a serial one
+// above the one it was joined with. Dependencies on other members are dropped. A resource, output or provider that
+// belongs to no member is an error.
 func Split(joined digest.Value, members []Member) (map[string]digest.Value, error) {
 	if err := checkIDs(members); err != nil {
 		return nil, err
@@ -39,12 +38,11 @@ func Split(joined digest.Value, members []Member) (map[string]digest.Value, erro
 	return parts, nil
 }
 
-// ownership tells whose an address of the joined state is.
+// ownership maps the addresses of a joined state to members.
 type ownership struct{ ids map[string]bool }
 
-// owner is the member that an address of the joined state is of, and the address
-// in that member's own state, "" for the member's root. ok is false for an
-// address that is no member's.
+// owner returns the member that an address of the joined state belongs to, and the address in that member's own state,
+// which is "" for its root module. ok is false if no member has it.
 func (o ownership) owner(address string) (id, own string, ok bool) {
 	rest, ok := strings.CutPrefix(address, "module.")
 	if !ok {
@@ -54,7 +52,7 @@ func (o ownership) owner(address string) (id, own string, ok bool) {
 	return id, own, o.ids[id]
 }
 
-// covers refuses what would be in no member's part.
+// covers returns an error if something in the joined state belongs to no member.
 func (o ownership) covers(joined digest.Value) error {
 	resources := joined.Get("resources")
 	for i := range resources.Len() {
@@ -92,7 +90,7 @@ func (o ownership) part(joined digest.Value, m Member) (digest.Value, error) {
 	}), nil
 }
 
-// of undoes Member.under.
+// of returns the rewriting that undoes Member.under.
 func (o ownership) of(m Member) rewriting {
 	return rewriting{
 		address: func(address string) (string, bool, error) {
@@ -116,9 +114,8 @@ func (o ownership) of(m Member) rewriting {
 	}
 }
 
-// Same tells whether two states of one root hold the same, in whatever order and
-// under whatever serial; the tool's version is no part of it. An absent state is
-// the same as one that holds nothing.
+// Same reports whether two states of one root have the same lineage and content. Order, serial and the tool's version
+// do not matter. An absent state equals an empty one.
 func Same(a, b digest.Value) bool {
 	if !a.IsAbsent() && !b.IsAbsent() && !digest.Equal(a.Get("lineage"), b.Get("lineage")) {
 		return false
@@ -126,8 +123,7 @@ func Same(a, b digest.Value) bool {
 	return digest.Equal(content(a), content(b))
 }
 
-// SameContent is Same whatever the lineages are: a first state gets another one when a
-// person pushes it.
+// SameContent is Same without the lineage, which changes when a user pushes a root's first state by hand.
 func SameContent(a, b digest.Value) bool { return digest.Equal(content(a), content(b)) }
 
 // ContentHash is equal for the states for which SameContent holds.
@@ -135,13 +131,13 @@ func ContentHash(state digest.Value) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(content(state).String())))
 }
 
-// Advance returns a part from Split with a lineage, and with some more in its serial.
+// Advance returns a state from Split with the given lineage, and with more added to its serial.
 func Advance(part, lineage digest.Value, more int64) digest.Value {
 	serial, _ := Serial(part) // Split has set it
 	return with(part, map[string]digest.Value{"lineage": lineage, "serial": digest.IntOf(serial + more)})
 }
 
-// content is what a state holds, in one order.
+// content returns a state's content in a fixed order.
 func content(state digest.Value) digest.Value {
 	outputs := state.Get("outputs")
 	if outputs.IsNull() {
@@ -151,8 +147,8 @@ func content(state digest.Value) digest.Value {
 	return digest.ArrayOf(outputs, state.Get("resources"), state.Get("check_results"))
 }
 
-// Ordered is a state with all it lists in one order: the tool writes the results of
-// checks in another one each time that it is asked for the same state.
+// Ordered returns a state with its lists in a fixed order. Terraform writes check results in another order each time
+// that it prints the same state.
 func Ordered(state digest.Value) digest.Value {
 	resources := ordered(state.Get("resources"), func(resource digest.Value) digest.Value {
 		instances := ordered(resource.Get("instances"), func(instance digest.Value) digest.Value {

@@ -1,8 +1,8 @@
-// Package states joins the states of several roots into the one of a root that
-// calls each of them as a module, and takes it apart again. It knows the state
-// format of terraform and tofu, version 4, keeps numbers as they were written, and
-// refuses what it does not know: a resource lost between two states is one that
-// nobody manages.
+// Package states joins the states of several roots into one, for a generated root that calls each of them as a module,
+// and splits it again. That lets a group of roots apply in one Terraform run.
+//
+// It knows version 4 of the state format of Terraform and OpenTofu, and keeps numbers as they were written. It refuses
+// what it does not know, because a resource lost between two states would be managed by nobody.
 package states
 
 import (
@@ -18,23 +18,20 @@ import (
 
 // Member is one root of a group.
 type Member struct {
-	// ID is the name of its module call, such as "m1"; names of roots may be no
-	// identifiers.
+	// ID is the name of its module call, such as "m1". A root's own name may not be a valid identifier.
 	ID string
 	// State is what its backend holds, absent for a root that was never applied.
 	State digest.Value
-	// Lineage is what a root that was never applied gets; otherwise it has one.
+	// Lineage is used for the first state of a root that was never applied.
 	Lineage string
-	// Providers are the provider configurations the root's own configuration
-	// has, as states write them: provider["host/ns/type"], with .alias behind one
-	// that has an alias. A resource of another belongs to one that the root above
-	// gives, as an empty configuration does.
+	// Providers are the provider configurations in the root's own code, as states write them: provider["host/ns/type"],
+	// followed by .alias if there is one. A resource with any other provider uses that of the generated root.
 	Providers []string
 }
 
 const version = 4
 
-// lineage is that of its state, or the one its first state gets.
+// lineage returns that of the member's state, or the one for its first state.
 func (m Member) lineage() string {
 	if text, ok := m.State.Get("lineage").Text(); ok && text != "" {
 		return text
@@ -51,8 +48,8 @@ func OutputName(id, output string) string { return id + "__" + output }
 // outputOf is the inverse of OutputName: an id has no underscore.
 func outputOf(name string) (id, output string, ok bool) { return strings.Cut(name, "__") }
 
-// OutputsOf picks the entries of an object by output of the joined root that are
-// one member's, under the member's own names.
+// OutputsOf takes an object keyed by the joined root's outputs, and returns one member's entries under the member's own
+// output names.
 func OutputsOf(id string, outputs digest.Value) digest.Value {
 	own := map[string]digest.Value{}
 	for i, name := range outputs.Keys() {
@@ -65,7 +62,7 @@ func OutputsOf(id string, outputs digest.Value) digest.Value {
 
 var idForm = regexp.MustCompile(`^[a-z][a-z0-9]*$`)
 
-// checkIDs refuses ids that addresses and outputs could not be told apart by.
+// checkIDs refuses IDs that would make addresses or outputs ambiguous.
 func checkIDs(members []Member) error {
 	seen := map[string]bool{}
 	for _, m := range members {
