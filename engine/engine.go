@@ -121,10 +121,11 @@ type Change struct {
 	Pipeline    int64     // the ID of GitLab's head pipeline, or 0 if it was not read
 	Updated     time.Time // last activity, by the forge's clock; set only in lists
 	MergedAt    time.Time
-	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits.
-	// Lists may leave it out.
+	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits. It may be empty if the
+	// Change comes from a listing.
 	ForkPoint string
 	Title     string
-	// Layer is the position in a stack, from 1 at the bottom, or 0. BaseBranch is then that of the stack.
+	// Layer is the position in a stack of pull requests, from 1 at the bottom, or 0. BaseBranch is then that of the whole
+	// stack.
 	Layer int
 }

@@ -87,7 +87,8 @@ const (
 	PlanAgainAction = "plan"
 )
 
-// Rerun is a press of a button on a check run or check suite. The forge has no record of it to read again.
+// Rerun is a press of a button on a check run or check suite. Unlike other events, it cannot be read from the forge
+// again.
 type Rerun struct {
 	App    string // slug of the app that owns the check
 	By     Actor

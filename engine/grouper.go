@@ -21,8 +21,8 @@ type Grouper interface {
 	// RecoverGroup finishes an apply that an earlier process started, by writing each member's state. found is false
 	// if nothing was applied.
 	RecoverGroup(ctx context.Context, p PlannedGroup) (out GroupOutcome, found bool, err error)
-	// Unended lists the group applies on this machine that have not written every member's state, whether they are
-	// running or were interrupted.
+	// Unended lists the group applies on this machine that have not written every member's state, whether they are running
+	// or were interrupted.
 	Unended() ([]UnendedGroup, error)
 	// Forget archives the journal of such an apply, after a user has confirmed that the members' states are correct.
 	Forget(u UnendedGroup) error
@@ -90,7 +90,7 @@ type PlannedGroup struct {
 	Digest    digest.Digest   `json:"digest"`
 	Members   []PlannedMember `json:"members"`   // as in Target
 	NoChanges bool            `json:"noChanges"` // as Planned's, for all of them
-	// File and Hash are as Planned's.
+	// File and Hash are as in Planned.
 	File   string `json:"file"`
 	Hash   string `json:"hash"`
 	Engine string `json:"engine"`
@@ -110,7 +110,7 @@ type PlannedMember struct {
 	State digest.Digest `json:"state"`
 	// Place names where that state is, as Planned.State does.
 	Place string `json:"-"`
-	// Stored, Details, Evidence, Warnings and Unhidden are as Planned's.
+	// Stored, Details, Evidence, Warnings and Unhidden are as in Planned.
 	Unhidden *Planned            `json:"-"`
 	Stored   *terraform.Stored   `json:"-"`
 	Evidence *terraform.Evidence `json:"-"`
@@ -126,7 +126,7 @@ type PlannedChange struct {
 
 // GroupOutcome is how an apply of a group ended.
 type GroupOutcome struct {
-	// Unknown and Moved are as Outcome's, for the group's one apply.
+	// Unknown and Moved are as in Outcome, for the whole group.
 	Unknown bool            `json:"unknown"`
 	Moved   bool            `json:"moved"`
 	Error   string          `json:"error"`   // for users; empty if every member succeeded

@@ -4,7 +4,7 @@ package engine
 type Inflow struct {
 	// Outputs omits those of a remote state that is not known to belong to a root of the project.
 	Outputs []Received `json:"outputs,omitempty"`
-	// SecretVariables says that a variable gets a secret, or once did. Any value in the state may then derive from it.
+	// SecretVariables reports that a variable gets a secret, or once did. Any value in the state may then derive from it.
 	SecretVariables bool `json:"secretVariables,omitempty"`
 }
 

@@ -38,9 +38,10 @@ type Target struct {
 	Secrets []digest.Value `json:"-"`
 	// Inflow is for the plan of a root. Without it, any value may derive from Secrets.
 	Inflow *Inflow `json:"-"`
-	// CompareKey makes the hashes by which hidden values are compared. It may be empty.
+	// CompareKey is the key for hashing hidden values, so that two plans can be compared without them. It may be empty.
 	CompareKey terraform.Key `json:"-"`
-	// Repeats are the [Output.Repeats] of the outputs among the values of Vars. A plan hides only that text.
+	// Repeats are the [Output.Repeats] of the outputs among the values of Vars: secret strings that they contain. A plan
+	// hides only that text.
 	Repeats []digest.Value `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never
 	// both.
@@ -79,8 +80,8 @@ type Target struct {
 	Upstream map[string]map[string]Output `json:"-"`
 	// Overlays replace outputs of the remote states that the root reads. Such a plan is not saved.
 	Overlays []Overlay `json:"-"`
-	// PlainUnit says that a Terragrunt unit has no hooks, arguments or error rules, so its
-	// plan needs no second run of Terragrunt.
+	// PlainUnit reports that a Terragrunt unit has no hooks, extra arguments or errors block, so its plan needs no second
+	// run of Terragrunt.
 	PlainUnit bool `json:"-"`
 	// SelectsWorkspace says that a unit's hooks may select a workspace.
 	SelectsWorkspace bool `json:"selectsWorkspace,omitempty"`
@@ -92,7 +93,7 @@ type Target struct {
 	CheckoutName string `json:"-"`
 	// Git is set if the root's code runs git. There must be no Base then.
 	Git *Git `json:"-"`
-	// Pinned is set if a unit takes its module from an earlier commit of the repository.
+	// Pinned is set if a Terragrunt unit takes its module from an earlier commit of the repository.
 	Pinned *Pinned `json:"-"`
 	// ListWorkspaces makes Inspect list the workspaces of the root's backend.
 	ListWorkspaces bool `json:"-"`
@@ -101,8 +102,8 @@ type Target struct {
 	// Earlier has what a step other than a root has deployed, oldest first: its last applied version,
 	// and then each one whose apply has started since. Only a plan gets it.
 	Earlier []EarlierStep `json:"-"`
-	// Claimed returns the resources that other steps declare, as members by resource ID. It is slow, so
-	// a plan calls it only before it deletes something. It may be nil.
+	// Claimed maps the ID of each resource that another step declares to that step's name. It is slow, so a plan calls it
+	// only before it deletes something. It may be nil.
 	Claimed func(context.Context) (map[string]string, error) `json:"-"`
 	// Followed says that another environment names this one in its "after".
 	Followed bool `json:"-"`
@@ -135,7 +136,7 @@ type Check struct {
 // Git is what git commands report in a root's checkout. Remote has no credentials.
 type Git struct{ Remote, Branch, Commit string }
 
-// Pinned is a commit, and a directory with a pack of its objects.
+// Pinned is an earlier commit, and a directory with a git pack of its objects.
 type Pinned struct{ Commit, Pack string }
 
 // RemoteUnit describes what Terragrunt downloads for a unit.
@@ -181,7 +182,7 @@ type Planned struct {
 	// Unhidden has the Part and the Evidence from before copies of sensitive values were hidden, or is nil if there
 	// were none. It is for comparing with older approvals, and must never be stored or shown.
 	Unhidden *Planned `json:"-"`
-	// Reused says that it is the result of an earlier plan, after Reuse.Mask. It has no File.
+	// Reused reports that this is the cached result of an earlier plan, after Reuse.Mask. It has no File.
 	Reused bool `json:"-"`
 }
 
@@ -203,7 +204,8 @@ type Output struct {
 	Sensitive bool
 	// Type is the value's Terraform type, if it is known.
 	Type digest.Value `json:"-"`
-	// Repeats is an array of the sensitive strings of its state that an unmarked output contains, or is absent.
+	// Repeats is an array of the sensitive strings from the root's state that the output contains although it is not marked
+	// sensitive. It may be absent.
 	Repeats digest.Value `json:"-"`
 }
 
@@ -230,7 +232,8 @@ type Planner interface {
 	// files. 0 means no limit.
 	Parallel() int
 	Plan(ctx context.Context, t Target, sink Sink) (Planned, error)
-	// Place returns Planned.State for a target whose inputs have no values yet. It is "" if that is not known either.
+	// Place returns Planned.State, the location of the state, for a target whose inputs have no values yet. It is "" if the
+	// location depends on them.
 	Place(ctx context.Context, t Target) (string, error)
 }
 

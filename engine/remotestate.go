@@ -29,8 +29,8 @@ type StateChecker interface {
 
 // Overlay replaces some outputs of another root's state while a reader of that state is planned.
 type Overlay struct {
-	// Blocks has the addresses of the data sources that read the state, without instance keys. The value
-	// reports that every instance reads it.
+	// Blocks has the addresses of the data sources that read the state, without instance keys. The value is true if every
+	// instance of the block reads it.
 	Blocks map[string]bool
 	// Outputs are the new values. An absent value removes the output.
 	Outputs map[string]Output

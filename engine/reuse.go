@@ -29,7 +29,7 @@ const (
 type Reuse struct {
 	Cache Cache
 	Now   func() time.Time
-	// Scope identifies the plans that may share a read.
+	// Scope identifies the plans that may share a refresh.
 	Scope string
 	// Started is when the job began.
 	Started time.Time

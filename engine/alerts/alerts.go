@@ -1,7 +1,8 @@
-// Package alerts decides when a comment about a failure or a wait is resolved. It does no I/O.
+// Package alerts decides when an alert is resolved. An alert is a comment that chant posts on a pull request about a
+// failure or a wait. The package does no I/O.
 //
-// An alert is identified by its marker, the hidden first line of its comment. Markers hold all
-// the state, so hosts without a database agree with each other.
+// An alert is identified by its marker, the hidden first line of its comment. Markers hold all the state, so hosts
+// without a database agree with each other. A place is one environment of one workspace project.
 package alerts
 
 import (
@@ -15,7 +16,7 @@ const (
 	resolvedEnd = " resolved -->"
 )
 
-// The kinds of alert that depend on the state of a pull request, as their markers start.
+// The prefixes of the markers of those alerts that depend on the state of a pull request.
 const (
 	stopped   = start + "stopped:"
 	checks    = start + "checks:"
@@ -34,7 +35,7 @@ func kindOf(marker string) string {
 	return ""
 }
 
-// IsAlert reports whether Ended decides about a comment.
+// IsAlert reports whether a comment is one of the alerts that Set.Ended can resolve.
 func IsAlert(body string) bool { return kindOf(body) != "" }
 
 // Parse returns the marker that a comment was posted with, and whether the comment is still open.
@@ -76,11 +77,12 @@ type Pull struct {
 	Places []Place
 	// Planned reports that it is open and its plans succeeded, and Closed that it is closed or merged.
 	Planned, Closed bool
-	// PastChecks reports that an apply includes it in each unfinished place.
+	// PastChecks reports that, in each unfinished place, an apply includes the merge.
 	PastChecks bool
 	// Finished reports that it is merged, and that nothing more will happen in any place.
 	Finished bool
-	// Current has the markers of the approvals that it waits for, and of the unread items that hold applies.
+	// Current has the markers of the alerts that still hold: for the approvals that it waits for, and for unread comments
+	// that hold applies.
 	Current []string
 }
 
@@ -119,7 +121,7 @@ func (s Set) ending(marker string, p Pull) Ending {
 	}
 	kind := kindOf(marker)
 	isCall := kind == approver || kind == owners
-	// Earlier releases also called approvers to the gate of a green commit.
+	// Old comments may also ask for an approval at a gate after the merge.
 	beforeMerge := isCall && strings.HasPrefix(marker, kind+"pr-")
 	switch {
 	case beforeMerge && p.Closed:

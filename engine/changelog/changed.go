@@ -18,7 +18,7 @@ type Roots []Root
 type Root struct {
 	Root    string         `json:"root"`
 	Outcome record.Outcome `json:"outcome"`
-	// Done counts the changes that are known, and Possible those that may have happened.
+	// Done counts the changes that are known to have happened, and Possible those that may have.
 	Done      Counts     `json:"done"`
 	Possible  Counts     `json:"possible"`
 	Approvers []string   `json:"approvers,omitempty"`
@@ -108,7 +108,7 @@ func (all Roots) Approvers() (names []string) {
 	return names
 }
 
-// Stored is the part of a run's summary that has its changes. Changed is nil if they were not stored.
+// Stored is the part of a stored run's summary that lists its changes. Changed is nil if they were not stored.
 type Stored struct {
 	Changed Roots `json:"changed,omitzero"`
 }

@@ -27,7 +27,7 @@ type Source struct {
 	Pull int
 	// Push is a commit that no pull request merged.
 	Push string
-	// Requested reports a repair. Pull then only has the comment that asked for it.
+	// Requested reports a repair that a user asked for. Pull is then only where the request was posted.
 	Requested bool
 }
 
@@ -95,7 +95,7 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 			}
 			for _, from := range x.originsOf(root, c.Pulls, merges) {
 				row.Approvers = c.Approvers
-				// The approver of one pull request may have written the other.
+				// List only this pull request's approvers, because the approver of another may have written this one.
 				if own := lists.Among(c.Approvers, from.approvers); len(c.Pulls) > 1 && len(own) > 0 {
 					row.Approvers = own
 				}
@@ -107,7 +107,8 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 	return lines
 }
 
-// isPartial takes the apply records that a run has left. Only the apply of merges always leaves one.
+// isPartial reports whether a run left some of its roots unfinished, given the apply records that it wrote. Only an
+// apply of merges always writes one.
 func isPartial(run record.Changes, applies []record.Apply) bool {
 	if slices.ContainsFunc(run.Roots, func(r record.RootChanges) bool { return r.Outcome != record.OutcomeApplied }) {
 		return true
@@ -115,7 +116,7 @@ func isPartial(run record.Changes, applies []record.Apply) bool {
 	return run.Cause == "" && !slices.ContainsFunc(applies, func(r record.Apply) bool { return len(r.Behind) == 0 })
 }
 
-// approversOfRoot is for a root without resources, whose approvers the run does not record.
+// approversOfRoot returns the approvers of a root that changed no resource, for which the run records none.
 func approversOfRoot(from origin, applies []record.Apply) []string {
 	for _, r := range applies {
 		if len(from.approvers) == 0 && r.Via == record.ViaGate && len(r.Gates) <= 1 {

@@ -11,12 +11,12 @@ type ResourcePlan struct {
 	// At is when its run started, in the form of a change's timestamp.
 	At        string
 	Addresses []string
-	// Exact reports that the root had these and no others, before the changes from At on.
+	// Exact reports that the root had exactly these resources before the changes from At on.
 	Exact bool
 }
 
-// ResourcePlanOf reads a root's plan, if the document has one. applied says that the plan has applied or was empty.
-// Otherwise it may be outdated, or have addresses that a move has yet to give.
+// ResourcePlanOf returns the resources in a root's plan, if the document has one. applied says that the plan has been
+// applied or was empty. Otherwise it may be outdated, or have the addresses from a move that has not happened yet.
 func ResourcePlanOf(doc *changeset.Document, root, at string, applied bool) (_ ResourcePlan, found bool) {
 	if doc == nil {
 		return ResourcePlan{}, false
@@ -37,5 +37,5 @@ func ResourcePlanOf(doc *changeset.Document, root, at string, applied bool) (_ R
 
 var unmanaged = regexp.MustCompile(`^(?:module\.[^.\[]+(?:\[(?:"(?:\\.|[^"\\])*"|\d+)\])?\.)*(?:data|ephemeral)\.`)
 
-// managed is false for a data source or an ephemeral resource.
+// managed reports whether an address is that of a managed resource, and not a data source or an ephemeral one.
 func managed(address string) bool { return !unmanaged.MatchString(address) }

@@ -54,7 +54,7 @@ func ManagedResources(f ResourceFacts) (all []ManagedResource, complete bool) {
 		known = known.only(plan.Addresses)
 		known.apply(f.Changes[since:])
 	} else {
-		// The history corrects every address that it names, whenever the plan was made.
+		// The recorded changes below correct every address that they name, whenever the plan was made.
 		known = known.only(plan.Addresses)
 		known.apply(f.Changes)
 	}
@@ -89,7 +89,7 @@ func (s set) only(addresses []string) set {
 
 func (s set) apply(changes []ResourceChange) {
 	for i := range changes {
-		// A deposed object is beside the one that has the address.
+		// A deposed object does not affect the current one at its address.
 		if c := &changes[i]; c.Deposed == "" && managed(c.Address) {
 			s.change(c)
 		}
@@ -117,8 +117,8 @@ func (s set) change(c *ResourceChange) {
 	}
 }
 
-// DecidingChanges reports which changes, oldest first, [List] still needs. It gives the same result without the others,
-// whatever later changes and plans there are.
+// DecidingChanges reports which changes, oldest first, [ManagedResources] needs. It gives the same result without the
+// others, whatever later changes and plans there are.
 func DecidingChanges(changes []ResourceChange) []bool {
 	needed := make([]bool, len(changes))
 	decided := map[string]bool{}

@@ -55,14 +55,15 @@ func (x *index) recordsOf(i int) []record.Apply {
 	})
 }
 
-// origin is a source with its people.
+// origin is a Source with its authors and approvers.
 type origin struct {
 	Source
 
 	authors, approvers []string
 }
 
-// carried returns the merges that a run brought to a root, newest first. It includes those that do not name their roots.
+// carried returns the merges that a run applied to a root, newest first. It includes those whose records do not say
+// which roots they changed.
 func (x *index) carried(run record.Changes, root string) (merges []record.Merge) {
 	if run.Cause != "" {
 		return nil
@@ -81,7 +82,7 @@ func (x *index) carried(run record.Changes, root string) (merges []record.Merge)
 	return merges
 }
 
-// pullsOf leaves out the merges that do not name their roots.
+// pullsOf returns the pull requests of the merges whose records say which roots they changed.
 func pullsOf(merges []record.Merge) (numbers []int) {
 	for _, m := range merges {
 		if _, known := rootstate.ChangedRoots(m); known && m.PR != nil {

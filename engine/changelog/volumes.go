@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Extent describes some lines, so that a page can tell without reading them whether it needs them.
+// Extent summarises a batch of lines, so that a page can tell whether it needs to read them.
 type Extent struct {
 	Count  int    `json:"count,omitempty"`
 	Oldest string `json:"oldest,omitempty"`
@@ -23,7 +23,7 @@ func ExtentOf(lines []Line) Extent {
 	return e
 }
 
-// Days are the first and the last one of a period, in UTC. An empty one is no bound.
+// Days are the first and the last day of a period, in UTC. An empty one leaves that end open.
 type Days struct{ From, To string }
 
 // Include reports whether a record's timestamp is in the period.
@@ -35,8 +35,8 @@ func (d Days) endBefore(timestamp string) bool { return d.To != "" && dayOf(time
 
 func dayOf(timestamp string) string { return timestamp[:min(len(timestamp), len(time.DateOnly))] }
 
-// Needed says which extents must be read to find the newest n lines of a period. others is the
-// number of its lines in the rest.
+// Needed says which extents must be read to find the newest n lines of a period. others is the number of the period's
+// lines in the remaining extents.
 func Needed(extents []Extent, days Days, n int) (read []bool, others int) {
 	within := func(e Extent) bool { return e.Count > 0 && days.Include(e.Oldest) && days.Include(e.Newest) }
 	inside := slices.DeleteFunc(slices.Clone(extents), func(e Extent) bool { return !within(e) })

@@ -13,7 +13,7 @@ const (
 	ApprovedBy = "; approved by "
 )
 
-// Describe is as in "changed db (1 destroyed); may have changed app (2 updated)".
+// Describe returns a summary such as "changed db (1 destroyed); may have changed app (2 updated)".
 func (all Roots) Describe() string {
 	var done, possible clause
 	for _, r := range all {

@@ -1,10 +1,11 @@
-// Package compose decides how each component of a run is planned when it reads
-// what another makes in the same run: together with it as one group, as a preview,
-// or as a hole that is planned once the value is there. It says why a component
-// that could have joined a group did not. It plans nothing, input order never
-// matters, and names come out in run order.
+// Package compose decides how each component of a run is planned when it reads an output that another one changes in
+// the same run. It can join that one in a group, which is a single Terraform run. It can be previewed with stand-in
+// values. Or it is a hole, which is planned and approved in a later round, once the value exists. For a component
+// that could have joined a group and did not, the result says why.
 //
-// Members that read each other's outputs form a cluster, which is split only where running it as one unit
+// The package plans nothing itself. Input order never matters, and names come out in run order.
+//
+// Components that read each other's outputs form a cluster, which is split only where running it as one unit
 // would create a cycle. The splits are not minimal, because that would take quadratic time.
 package compose
 
@@ -17,35 +18,32 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Input is what a composition follows from.
+// Input has the facts from which a Composition is derived.
 type Input struct {
 	Components []*project.Component // all of the project
 	Selection  graph.Selection
-	// Kinds is what the capability of each step kind can do. One that is missing
-	// can do neither.
+	// Kinds says which step kinds can be grouped or previewed. A missing kind can be neither.
 	Kinds map[string]Ability
-	// Live components plan against the system itself and keep no state that could
-	// be joined.
+	// Live marks the components that keep no state, and so cannot join a group.
 	Live map[string]bool
-	// Refused are components that a driver cannot plan in a group, or whose group
-	// could not be planned as a whole: name all of its members with FallbackPlan and
-	// compose again, and they are planned one by one.
+	// Refused has the components that a driver cannot plan in a group. If a whole group fails to plan, list all its members
+	// with FallbackPlan and compose again, so that they are planned one by one.
 	Refused map[string]Refusal
-	// Credentials names those of each component. The members of a group have the same.
+	// Credentials names each component's credentials. The members of a group must have the same.
 	Credentials map[string]string
-	// Unknown are the outputs that are read and have no value now, or whose value the
-	// plan of what makes them moves: as that gets known, compose again.
+	// Unknown marks the outputs that are read and have no value yet, or that their component's plan changes. Compose again
+	// as more become known.
 	Unknown map[report.UnknownInput]bool
-	// Overlaid has, by component, the steps that are planned with the new values of what they read. They are no holes.
+	// Overlaid lists, by component, the steps that are planned with the planned new values of what they read. They are not
+	// holes.
 	Overlaid map[string][]int
 	// Canary components run first, by themselves.
 	Canary []string
-	// WaveGates: each wave is planned, component by component, after the one before
-	// it applied.
+	// WaveGates reports that each wave is planned, component by component, only after the one before it has applied.
 	WaveGates bool
 }
 
-// Ability is what a capability can do with a value that is not there yet.
+// Ability says how a step kind can be planned with a value that does not exist yet.
 type Ability struct {
 	Groups   bool
 	Previews bool
@@ -62,7 +60,7 @@ type Refusal struct {
 // Way is how a step is planned.
 type Way string
 
-// The ways to plan a step. A Plain step reads nothing, or only what stands.
+// The ways to plan a step. A Plain step reads only outputs that keep their current values.
 const (
 	Plain   Way = "plain"
 	Grouped Way = "group"
@@ -70,8 +68,8 @@ const (
 	Hole    Way = "hole"
 )
 
-// Group is several components that are planned and applied by one call. Every value
-// that one of them reads and that does not stand is made by another one of them.
+// Group is several components that are planned and applied in one Terraform run. Every unknown or changing output that
+// one of them reads comes from another of them.
 type Group struct {
 	ID         string // the name of its first member
 	Wave       int    // 1-based, in Composition.Waves
@@ -81,19 +79,18 @@ type Group struct {
 
 // Composition is how a run is planned.
 type Composition struct {
-	// Waves are those of the selection with each group as one: all its members stand
-	// in the group's wave, the first after everything they follow outside it.
+	// Waves are those of the selection, with each group in one wave: the first after everything that its members depend on
+	// outside it.
 	Waves     [][]string
 	Groups    []Group // by wave, then ID
 	Fallbacks []report.Fallback
-	// Ways of each selected component, one for each of project.Component.Steps.
+	// Ways says, by selected component, how each of its project.Component.Steps is planned.
 	Ways map[string][]Way
 }
 
-// Of composes a selection. A cluster of readers is split only where a path between
-// two of them leads outside; another split might then have left larger pieces, and of
-// two clusters that wait for each other both are split. That costs rounds, never an
-// approval that covers more. The error is a selection that was not derived from these components.
+// Of decides how to plan a selection. It splits a cluster only where a dependency path between two of its components
+// leads outside it. The pieces may be smaller than necessary, which costs further approvals but never lets one cover
+// more. It fails if the selection was not derived from these components.
 func Of(in Input) (Composition, error) {
 	g, err := newGrouping(in)
 	if err != nil {

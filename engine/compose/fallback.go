@@ -8,8 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// takeBack dissolves the groups that the run allows none of: every component that
-// would have joined one falls back.
+// takeBack dissolves the groups that the run's settings forbid, and returns the reason for each of their components.
 func (g *grouping) takeBack() map[int]Refusal {
 	reasons := map[int]Refusal{}
 	for _, members := range g.clusters() {
@@ -35,9 +34,8 @@ func (g *grouping) disabled(kind string) (Refusal, bool) {
 	return Refusal{}, false
 }
 
-// fallbacks explains, in run order, every component that is in no group and could
-// have been in one: a step of it is of a kind that groups, and it reads what another
-// of the run makes, or is read.
+// fallbacks explains, in run order, each component that is in no group although it could have been: it has a step of a
+// kind that can be grouped, and it reads, or is read by, another component of the run.
 func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 	out := []report.Fallback{}
 	beyond := map[string][]bool{}
@@ -68,7 +66,7 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 	return out
 }
 
-// wouldBe is the first kind of a component's steps that groups, "" for none.
+// wouldBe returns the first kind among a component's steps that can be grouped, or "".
 func (g *grouping) wouldBe(i int) string {
 	for _, kind := range g.stepKinds[i] {
 		if g.in.Kinds[kind].Groups {
@@ -78,7 +76,7 @@ func (g *grouping) wouldBe(i int) string {
 	return ""
 }
 
-// ownReason is what keeps a component itself from joining any group.
+// ownReason returns what keeps a component out of any group, regardless of the others.
 func (g *grouping) ownReason(i int) (Refusal, bool) {
 	c := g.components[i]
 	if n := len(g.stepKinds[i]); n != 1 {
@@ -99,12 +97,12 @@ func (g *grouping) ownReason(i int) (Refusal, bool) {
 	return Refusal{}, false
 }
 
-// apartFrom is why a component that may join a group found none. beyond marks the
-// components of other kinds through which reads lead to one of its kind.
+// apartFrom says why a component that may join a group is in none. beyond marks the components of other kinds through
+// which its reads lead to one of its own kind.
 func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 	near := slices.Concat(g.reads[i], g.readers[i])
 	for _, j := range append([]int{i}, near...) {
-		// A split that set the two apart was found from either side.
+		// The split that separated the two may be recorded on either of them.
 		if x := g.between[j]; x != alone && g.kind[j] == g.kind[i] {
 			return g.apartBy(i, x)
 		}
@@ -123,7 +121,7 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 	return Refusal{report.FallbackAlone, "none of the components that it reads, or that read it, can be grouped with it"}
 }
 
-// apartBy names what stands between a component and what it would be planned with.
+// apartBy says that component x keeps component i apart from those that it would be grouped with.
 func (g *grouping) apartBy(i, x int) Refusal {
 	c := g.components[x]
 	kinds := slices.Sorted(slices.Values(g.stepKinds[x]))
@@ -135,8 +133,8 @@ func (g *grouping) apartBy(i, x int) Refusal {
 	return Refusal{report.FallbackCapability, reason}
 }
 
-// reachesBeyond marks components of other kinds from which reads, through more such
-// components, lead up and down to one of the kind.
+// reachesBeyond marks the components of other kinds whose reads, in either direction and through more such components,
+// lead to one of the given kind.
 func (g *grouping) reachesBeyond(kind string) []bool {
 	of := make([]bool, len(g.components))
 	for i, kinds := range g.stepKinds {

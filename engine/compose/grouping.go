@@ -12,8 +12,8 @@ import (
 // alone is the cluster of a component that is in none.
 const alone = -1
 
-// grouping is the selected part of the graph on its way to groups. Components are
-// numbered in run order, so that what one follows has lower numbers.
+// grouping is the working state for dividing the selected components into groups. They are numbered in run order, so a
+// component's dependencies have lower numbers.
 type grouping struct {
 	in         Input
 	components []*project.Component
@@ -23,17 +23,17 @@ type grouping struct {
 	followers  [][]int
 	reads      [][]int // those whose outputs it reads
 	readers    [][]int
-	// Every pass needs these, and a component computes them anew for each call.
+	// stepKinds caches the kinds of each component's steps, which every pass needs.
 	stepKinds [][]string
 	unknown   [][]unknownRead
 
 	kind []string // the step kind it can group by, "" for none
-	// cluster is the lowest number of those it is grouped with.
+	// cluster has, for each component, the lowest number among those that it is grouped with.
 	cluster []int
 	level   []int // within one refinement, see refine
-	// between is the component outside that led to a split, alone for none.
+	// between has, for each component, the one outside its cluster that caused a split, or alone.
 	between []int
-	// missing is the read that keeps it out of a group.
+	// missing has the unknown output that keeps a component out of a group.
 	missing map[int]report.UnknownInput
 }
 
@@ -77,7 +77,7 @@ func newGrouping(in Input) (*grouping, error) {
 	return g, nil
 }
 
-// link enters what a component follows and reads.
+// link records what a component depends on and reads.
 func (g *grouping) link(i int, c *project.Component) error {
 	for _, dep := range c.Dependencies() {
 		if j, selected := g.number[dep]; selected && g.sameOrder(i, j) {
@@ -100,8 +100,7 @@ func (g *grouping) link(i int, c *project.Component) error {
 	return nil
 }
 
-// groupKind is the kind of the only step of a component, gates counted, if it may
-// join a group.
+// groupKind returns the kind of a component's step, if it has only one, counting gates, and may join a group.
 func (g *grouping) groupKind(c *project.Component, kinds []string) string {
 	_, refused := g.in.Refused[c.Name]
 	if len(kinds) != 1 || refused || g.in.Live[c.Name] || slices.Contains(g.in.Canary, c.Name) || !g.in.Kinds[kinds[0]].Groups {
@@ -110,10 +109,8 @@ func (g *grouping) groupKind(c *project.Component, kinds []string) string {
 	return kinds[0]
 }
 
-// settle finds the groups: what is connected through reads, split until no path
-// leads out of a group and back, and until no member reads from outside what has no
-// value. A split only ever makes groups smaller, so it ends; each look at the whole
-// graph takes linear time, and few are needed.
+// settle finds the groups. It connects components by their reads, and splits the clusters until no dependency path
+// leaves one and returns, and no member reads an unknown value from outside. Splits only shrink clusters, so it ends.
 func (g *grouping) settle() {
 	same := func(i, j int) bool { return g.kind[i] == g.kind[j] && g.sameCredentials(i, j) && g.sameOrder(i, j) }
 	g.connect(func(i int) bool { return g.kind[i] != "" }, same)
@@ -136,8 +133,8 @@ func (g *grouping) sameCredentials(i, j int) bool {
 	return g.in.Credentials[g.components[i].Name] == g.in.Credentials[g.components[j].Name]
 }
 
-// connect makes clusters of those that may be in one and are connected through
-// reads that may connect. One by itself is in none.
+// connect forms clusters of the components that pass may and are linked by reads that pass together. A single component
+// is no cluster.
 func (g *grouping) connect(may func(i int) bool, together func(i, j int) bool) {
 	lowest := make([]int, len(g.components)) // union-find, the lowest number is the root
 	for i := range lowest {
@@ -191,9 +188,8 @@ func (g *grouping) clusters() [][]int {
 	return out
 }
 
-// dropUnknown takes out of their clusters those that read a value which does not
-// stand and which their cluster does not make: no composed root could express it
-// (reads). In run order, so that what reads one that is taken out goes with it.
+// dropUnknown removes from their clusters the components that read an unknown output from outside, which one Terraform
+// run could not supply. It goes in run order, so that their readers are removed too.
 func (g *grouping) dropUnknown() bool {
 	dropped := false
 	for i := range g.components {

@@ -8,12 +8,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Moved are the outputs that are read and whose value does not stand once everything
-// planned is applied: those of the input, which have none now, those that the plan of
-// what makes them moves, and all of a component that is a hole for one of them itself.
-// moves are the outputs, or parts of them, that the plan of each component moves: dot
-// paths. What is read within a group moves with it. Compose again with them, and what
-// reads one from outside its group is a hole.
+// Moved returns the outputs that are read and will not keep a current value: those in in.Unknown, those that their
+// component's plan changes, and all outputs of a component that is itself a hole. moves has the dotted paths of the
+// outputs that each component's plan changes. Compose again with the result, so that their readers outside the group
+// become holes.
 func (c Composition) Moved(in Input, moves map[string][]string) (map[report.UnknownInput]bool, error) {
 	g, err := newGrouping(in)
 	if err != nil {
@@ -44,8 +42,7 @@ func (c Composition) Moved(in Input, moves map[string][]string) (map[report.Unkn
 	return moved, nil
 }
 
-// movesOutput tells whether what is read is among what moves, a part of it, or the
-// whole of which a part moves.
+// movesOutput reports whether the output path read equals, contains or is contained in one of the changing paths.
 func movesOutput(moves []string, read string) bool {
 	for _, m := range moves {
 		if m == read || read == project.AllOutputs || strings.HasPrefix(m, read+".") || strings.HasPrefix(read, m+".") {

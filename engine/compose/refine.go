@@ -2,14 +2,13 @@ package compose
 
 import "slices"
 
-// refine splits clusters that stand on a cycle once each cluster is one: a path leads
-// out of one of them and back, perhaps through others. Such a path runs within one
-// strongly connected part of that graph, so each part is looked at by itself. It
-// reports whether there was any; connect then makes clusters of equal levels.
+// refine splits the clusters that lie on a cycle when each cluster is taken as one node: a dependency path leaves the
+// cluster and returns to it. Such a path stays within one strongly connected part, so each part is handled separately.
+// It reports whether it found any. connect then forms clusters of components with equal levels.
 //
-// A member's level counts how often a path to it enters a cluster from outside. It
-// never falls along a dependency and grows where a cluster is entered, so clusters of
-// one level each could not stand on a cycle: at least one is split each time.
+// A component's level counts how often a path to it enters a cluster from outside. It never falls along a dependency,
+// and rises on entering a cluster. So clusters that each have one level cannot form a cycle, and each call splits at
+// least one.
 func (g *grouping) refine() bool {
 	part := g.parts()
 	found := false
@@ -37,13 +36,13 @@ func (g *grouping) refine() bool {
 	return found
 }
 
-// entered reports that the way from a dependency leads into another cluster.
+// entered reports whether the edge from dep to i enters a cluster from outside.
 func (g *grouping) entered(dep, i int) bool {
 	return g.cluster[i] != alone && g.cluster[dep] != g.cluster[i]
 }
 
-// delay raises the level of what reads nothing of its own cluster at its level and is
-// read at higher ones only: it is planned with those instead of by itself.
+// delay raises the level of a component that reads nothing from its cluster at its own level, and is read only at
+// higher ones. It is then grouped with its readers instead of planned alone.
 func (g *grouping) delay(part []int) {
 	for i := len(g.components) - 1; i >= 0; i-- {
 		beside := func(j int) bool { return g.cluster[j] == g.cluster[i] && g.level[j] == g.level[i] }
@@ -67,9 +66,8 @@ func (g *grouping) delay(part []int) {
 	}
 }
 
-// parts are the strongly connected parts of the graph in which each cluster is one:
-// for each component the number of its part, alone where the part is a single
-// cluster or component.
+// parts returns, for each component, the number of its strongly connected part when each cluster is taken as one node.
+// It is alone if that part is a single node.
 func (g *grouping) parts() []int {
 	t := tarjan{g: g, members: make([][]int, len(g.components)), index: make([]int, len(g.components)), low: make([]int, len(g.components)), part: make([]int, len(g.components))}
 	for i := range g.components {
@@ -84,7 +82,7 @@ func (g *grouping) parts() []int {
 	return t.part
 }
 
-// one is what stands for a component where each cluster is one.
+// one returns the node of a component when each cluster is taken as one node.
 func (g *grouping) one(i int) int {
 	if g.cluster[i] != alone {
 		return g.cluster[i]
@@ -92,7 +90,7 @@ func (g *grouping) one(i int) int {
 	return i
 }
 
-// tarjan finds strongly connected parts, by his algorithm.
+// tarjan is the state of Tarjan's algorithm for strongly connected components.
 type tarjan struct {
 	g       *grouping
 	members [][]int

@@ -2,7 +2,7 @@ package compose
 
 import "slices"
 
-// waves layers the selection with each cluster as one, the canaries before all else.
+// waves divides the selection into waves, with each cluster in one, and the canaries first.
 func (g *grouping) waves() [][]string {
 	waiting := make([]int, len(g.components)) // dependencies outside, by what stands for it
 	members := make([][]int, len(g.components))
@@ -46,7 +46,7 @@ func (g *grouping) waves() [][]string {
 	return g.orders.Split(waves)
 }
 
-// released are those that waited for members last.
+// released returns the components that have nothing left to wait for once members have run.
 func (g *grouping) released(members, waiting []int) []int {
 	var out []int
 	one := g.one(members[0])
@@ -84,7 +84,7 @@ func (g *grouping) ways() map[string][]Way {
 	return ways
 }
 
-// withoutValue is how a step is planned that waits for a value by itself.
+// withoutValue says how a step outside a group is planned if it reads an unknown value.
 func (g *grouping) withoutValue(kind string) Way {
 	if g.in.Kinds[kind].Previews {
 		return Preview

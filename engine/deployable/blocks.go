@@ -20,7 +20,7 @@ func ConfigFile(p project.Project) string {
 	return path.Join(p.Dir, "chant.config.json")
 }
 
-// fixedBy ends the last finding with the block that fixes them all, so that nobody has to join fragments.
+// fixedBy appends to the last finding one block that fixes them all, so that the user need not merge fragments.
 func fixedBy(block snippet.Block, all []Finding) []Finding {
 	for i := range all {
 		if i == len(all)-1 {
@@ -34,7 +34,8 @@ func fixedBy(block snippet.Block, all []Finding) []Finding {
 
 var notInName = regexp.MustCompile(`[^a-z0-9]+`)
 
-// newName derives a name that suits a root, a component and a member, and marks it as taken.
+// newName derives from a directory a name that is valid for a root, a component and a workspace project, and marks it
+// as taken.
 func newName(dir string, taken map[string]bool) string {
 	base := notInName.ReplaceAllString(strings.ToLower(dir), "-")
 	base = cmp.Or(strings.Trim(base[max(0, len(base)-35):], "-"), "root")
@@ -73,7 +74,8 @@ func NewRoots(d *project.Declaration, p project.Project, dirs []string) snippet.
 	return snippet.In(ConfigFile(p), fields...)
 }
 
-// envOf does not choose among environments without a sign in the path, because that decides who approves.
+// envOf returns the environment for a new root. Among several, it picks one only if the path suggests it, because the
+// choice decides who approves.
 func envOf(d *project.Declaration, dir string) string {
 	if !d.HasEnvs() {
 		return ""
@@ -87,7 +89,8 @@ func envOf(d *project.Declaration, dir string) string {
 	return "ENV"
 }
 
-// NewComponents gives components to an environment. It repeats the present list, which may be derived and not written.
+// NewComponents returns the block that adds components to an environment. It repeats the current list, which may be a
+// default that the file does not have.
 func NewComponents(d *project.Declaration, env project.Env, names ...string) snippet.Block {
 	return snippet.In(d.File, snippet.Envs(snippet.Env(env.Name, snippet.Set("components", snippet.Texts(slices.Concat(env.Components, names)...)))))
 }
@@ -118,7 +121,8 @@ func (f Facts) newMembers() snippet.Block {
 	return snippet.In(f.Declaration.File, snippet.Set("members", snippet.List(members...)))
 }
 
-// backendOf completes the backend of a root. An entry in terraform.roots would replace the root of a rule, with all its settings.
+// backendOf returns the advice to complete a root's backend. For a root from a root rule it must not suggest an entry
+// in terraform.roots, which would replace all its settings.
 func (p Project) backendOf(root project.Root, lacks []string) string {
 	if root.Origin.Rule != "" {
 		return `add that to "backendConfig" or "backendFiles" of ` + root.Field() + " in " + root.File

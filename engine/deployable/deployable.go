@@ -25,11 +25,11 @@ type Facts struct {
 	Declaration *project.Declaration
 	Envs        []project.Env
 	Projects    []Project
-	// Unlisted are the directories with a chant.config file that no member names.
+	// Unlisted are the directories with a chant.config file that the workspace does not list.
 	Unlisted []string
-	// Pipelines has the environments with a generated pipeline, and is true if it applies.
+	// Pipelines has the environments with a generated CI pipeline. The value is true if that pipeline applies.
 	Pipelines map[string]bool
-	// Unreported says, by required check, why no push reports it.
+	// Unreported says, for each required check that a push would never start, why not.
 	Unreported map[string]string
 	// Unmatched are the entries that select nothing.
 	Unmatched project.Problems
@@ -46,7 +46,7 @@ type Project struct {
 	Code map[string]Code // by root
 	// InOps has the roots that an Op plans or applies.
 	InOps map[string]bool
-	// Undeclared are the directories with a backend or a unit that are neither used nor excluded.
+	// Undeclared are the directories with a backend or a Terragrunt unit that are neither used nor excluded.
 	Undeclared []string
 	// BadSteps says, by component, why one of its steps cannot be planned.
 	BadSteps map[string]string
@@ -64,7 +64,7 @@ type Code struct {
 // Finding is one obstacle. Its message ends with the fix.
 type Finding struct {
 	Check, Member, File, Message string
-	// Info marks what is deliberate or has another way.
+	// Info marks a finding that is not an error, because it may be deliberate.
 	Info bool
 }
 

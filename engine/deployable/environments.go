@@ -81,7 +81,7 @@ func (f Facts) owners() (all []Finding) {
 	return all
 }
 
-// approvers finds a list that is too short without its bots and its accounts of other forges.
+// approvers reports a list of approvers that is too short once bots and accounts of other forges are left out.
 func (f Facts) approvers(of string, listed []string, needed int) []Finding {
 	var unable []string
 	for _, who := range listed {

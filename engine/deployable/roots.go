@@ -66,7 +66,7 @@ func (f Facts) components(p Project) (all []Finding) {
 	return slices.Concat(all, homeless, filtered)
 }
 
-// contested finds two environments of one branch that have the same root, unless both ask for it.
+// contested reports a root that two environments of one branch both deploy, unless both list it explicitly.
 func contested(c *project.Component, envs []project.Env) []Finding {
 	for i, one := range envs {
 		for _, other := range envs[i+1:] {
@@ -100,7 +100,8 @@ func (f Facts) filtersOut(files []string) bool {
 	})
 }
 
-// obstacle returns only the first, because a file that cannot be read may hold the backend.
+// obstacle returns the first reason why a root cannot deploy. Later ones may be false, because an unreadable file may
+// hold the backend.
 func (p Project) obstacle(root project.Root) []Finding {
 	found := func(check, text string) []Finding {
 		return []Finding{warn(check, root.File, "root %s: %s", root.Name, text)}
@@ -128,7 +129,7 @@ func (p Project) obstacle(root project.Root) []Finding {
 	return nil
 }
 
-// keepsNoState reports whether the root may be a live one of choudoufu.
+// keepsNoState reports whether the root may be managed by choudoufu, a tool that can work without a state.
 func (p Project) keepsNoState(root project.Root) bool {
 	return root.Binary == "" && p.Config != nil && p.Config.Terraform != nil && p.Config.Terraform.Binary == "choudoufu"
 }

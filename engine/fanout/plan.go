@@ -1,6 +1,6 @@
-// Package fanout decides a fan-out: what a change has to be rolled out to, which of it
-// may run next, what a failure blocks, and what a later run takes over from an earlier
-// one. It decides on plain data; whoever runs components tells it how they ended.
+// Package fanout decides the course of a fan-out, the command that deploys what has changed since a commit without a
+// pull request: which components run next, what a failure blocks, and what a later run can skip. It does no I/O. The
+// caller runs the components and reports how they ended.
 package fanout
 
 import (
@@ -29,12 +29,11 @@ const (
 type Skip struct {
 	Component string `json:"component"`
 	Reason    Reason `json:"reason"`
-	// BlockedBy is the component whose end is the cause, not the one in between.
+	// BlockedBy is the component that failed or was stopped, even if this one depends on it only indirectly.
 	BlockedBy string `json:"blockedBy,omitempty"`
 }
 
-// Plan is what a fan-out will do. Its digest names the whole of it; a later run that
-// has less left to do keeps the digest.
+// Plan is what a fan-out will do. A resumed run keeps its digest, although less is left to do.
 type Plan struct {
 	Digest    digest.Digest `json:"digest"`
 	Changed   []string      `json:"changed"`
@@ -47,8 +46,8 @@ type Plan struct {
 	orders    graph.Order
 }
 
-// Derive makes the plan of a selection. inputs names what each component is made
-// from, so that a plan of other sources has another digest.
+// Derive returns the plan for a selection. inputs has a digest of each component's sources, so that other sources give
+// another plan digest.
 func Derive(components []*project.Component, s graph.Selection, inputs map[string]digest.Digest) (Plan, error) {
 	d, err := graph.FanOutDigest(components, s, inputs)
 	if err != nil {
@@ -87,12 +86,11 @@ func setOf(names []string) map[string]bool {
 // Order is every component of the plan in the order of its waves.
 func (p Plan) Order() []string { return slices.Concat(p.Waves...) }
 
-// Affected is what somebody else found changed, as `chant lifecycle affected --json`
-// writes it.
+// Affected lists the changed units that another tool found, in the format of `chant lifecycle affected --json`.
 type Affected struct{ Changed, Indeterminate []string }
 
-// ParseAffected reads such a document. Items that are no text are ignored; without an
-// array changed it is an error. Dependents count as changed.
+// ParseAffected reads that format. It ignores items that are not strings, and fails without the array "changed".
+// Dependents count as changed.
 func ParseAffected(data []byte) (Affected, error) {
 	var raw struct {
 		Changed       *[]any `json:"changed"`
@@ -122,8 +120,8 @@ func texts(items []any) []string {
 	return slices.Compact(out)
 }
 
-// Select derives what follows from the units named. A unit that no component claims
-// is unclaimed: said, never dropped. Changed beats indeterminate.
+// Select returns the components that deploy the listed units, and their dependents. A unit that no component deploys is
+// reported as unclaimed. A component that is both changed and indeterminate counts as changed.
 func (a Affected) Select(components []*project.Component) (graph.Selection, error) {
 	changed, unclaimed := claimants(components, a.Changed)
 	s, err := graph.SelectChanges(components, graph.Changes{Components: changed})
@@ -132,8 +130,7 @@ func (a Affected) Select(components []*project.Component) (graph.Selection, erro
 	}
 	unsure, more := claimants(components, a.Indeterminate)
 	selected := setOf(s.Order())
-	// What the graph calls indeterminate claims only units that no source diff judges;
-	// here somebody judged them.
+	// Replace the graph's own list of indeterminate components, because the other tool has judged them.
 	s.Indeterminate = slices.DeleteFunc(unsure, func(c string) bool { return selected[c] })
 	s.Unclaimed = slices.Concat(unclaimed, more)
 	slices.Sort(s.Unclaimed)
@@ -141,16 +138,15 @@ func (a Affected) Select(components []*project.Component) (graph.Selection, erro
 	return s, nil
 }
 
-// WithCanary has the canary components that are selected run first, alone.
+// WithCanary moves the selected canary components into a first wave of their own.
 func WithCanary(components []*project.Component, s graph.Selection, canary []string) (graph.Selection, error) {
 	first, err := graph.SelectChanges(components, graph.Changes{Components: slices.Concat(s.Changed, s.Dependents), Canary: canary})
 	s.Waves = first.Waves
 	return s, err
 }
 
-// claimants are the enabled components that claim one of the units, and the units
-// that none claims. Both sorted; a disabled component claims its units and does not
-// run.
+// claimants returns the enabled components that deploy one of the units, and the units that no component deploys, both
+// sorted. The units of a disabled component are in neither list.
 func claimants(components []*project.Component, units []string) (claiming, unclaimed []string) {
 	asked, claimed := setOf(units), map[string]bool{}
 	claiming, unclaimed = []string{}, []string{}

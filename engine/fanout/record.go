@@ -10,10 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Record is how far a fan-out came, kept in a file between its runs. Only
-// Completed decides anything in a later run: what completed is not run again.
-// Outputs are for readers of the file; a run reads those that stand, and sensitive
-// ones are left out.
+// Record is the progress of a fan-out, kept in a file between its runs. A later run uses only Completed, to skip those
+// components. Outputs are for other readers of the file, and leave out sensitive values.
 type Record struct {
 	Digest    digest.Digest                      `json:"digest"`
 	Completed []string                           `json:"completed"`
@@ -22,7 +20,7 @@ type Record struct {
 	Waves     []Wave                             `json:"waves,omitempty"`
 }
 
-// Wave is how a gated wave was decided and ended.
+// Wave records the approval and the outcome of a wave that has a gate.
 type Wave struct {
 	Wave       int           `json:"wave"`
 	Op         string        `json:"op"`
@@ -46,7 +44,7 @@ const (
 	WaveFailed  WaveStatus = "failed"
 )
 
-// WaveMember is one plan that the digest of a wave binds.
+// WaveMember is one of the plans that a wave's digest covers.
 type WaveMember struct {
 	Member     string         `json:"member"`
 	PlanDigest *digest.Digest `json:"planDigest"`
@@ -58,9 +56,8 @@ type WaveFailure struct {
 	Error     string `json:"error,omitempty"`
 }
 
-// ParseRecord reads a record. What does not read is an error: to run everything again
-// because a file is broken is for its owner to say, and a file of something else would
-// be written over.
+// ParseRecord reads a record. Invalid content is an error: only the user should decide to run everything again, and an
+// unrelated file must not be overwritten.
 func ParseRecord(data []byte) (Record, error) {
 	var r Record
 	if err := json.Unmarshal(data, &r); err != nil {
@@ -72,7 +69,7 @@ func ParseRecord(data []byte) (Record, error) {
 	return r, nil
 }
 
-// JSON is the record as its file holds it: 2 spaces, a final LF.
+// JSON returns the record's file, indented by two spaces and with a final newline.
 func (r Record) JSON() ([]byte, error) {
 	r.Completed, r.Failed = list(r.Completed), list(r.Failed)
 	if r.Outputs == nil {

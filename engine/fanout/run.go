@@ -7,11 +7,11 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Status is how a component, or a whole run, ended. Of a run, failed beats gated
-// beats ok.
+// Status is how a component or a whole run ended. A run has the worst status of its components: failed, then gated,
+// then ok.
 type Status string
 
-// The ends.
+// The statuses.
 const (
 	OK    Status = "ok"
 	Fail  Status = "fail"
@@ -30,9 +30,8 @@ type Run struct {
 	waves   map[int]Wave
 }
 
-// NewRun starts a plan over. What an earlier run of the very same plan completed is
-// not run again; a record of another plan is not taken, and same is false. A nil
-// record is none.
+// NewRun starts a run of a plan. It skips the components that earlier, which may be nil, has completed. If earlier is
+// of another plan it is ignored, and same is false.
 func NewRun(p Plan, earlier *Record) (run *Run, same bool) {
 	r := &Run{Plan: p, ends: map[string]Status{}, blocked: map[string]string{}, outputs: map[string]map[string]digest.Value{}, waves: map[int]Wave{}}
 	if earlier == nil {
@@ -58,7 +57,7 @@ func NewRun(p Plan, earlier *Record) (run *Run, same bool) {
 	return r, true
 }
 
-// Due are those of the components named that have to run and may.
+// Due returns those of the named components that have yet to run and are not blocked.
 func (r *Run) Due(names []string) []string {
 	var due []string
 	for _, name := range names {
@@ -70,12 +69,11 @@ func (r *Run) Due(names []string) []string {
 	return due
 }
 
-// BlockedBy is the component whose end keeps this one from counting as done, "" for
-// none.
+// BlockedBy returns the component whose failure or gate blocks this one, or "".
 func (r *Run) BlockedBy(component string) string { return r.blocked[component] }
 
-// Settle says how a component ended and what it gives to others, sensitive values
-// left out. Anything but OK blocks everything that follows it.
+// Settle records how a component ended, and its outputs without sensitive values. Any status but OK blocks its
+// dependents.
 func (r *Run) Settle(component string, end Status, outputs map[string]digest.Value) {
 	r.ends[component] = end
 	if end == OK {
@@ -97,7 +95,7 @@ func (r *Run) Settle(component string, end Status, outputs map[string]digest.Val
 	}
 }
 
-// SettleWave keeps how a gated wave stands.
+// SettleWave records the state of a wave that has a gate.
 func (r *Run) SettleWave(w Wave) { r.waves[w.Wave] = w }
 
 // Waves are the gated waves in order.
@@ -111,8 +109,7 @@ func (r *Run) Waves() []Wave {
 	return out
 }
 
-// LeftBefore refuses wave k while an earlier one has work left: what it applies may
-// rest on that.
+// LeftBefore returns an error while a wave before k is unfinished, because wave k may depend on it.
 func (r *Run) LeftBefore(k int) error {
 	for i, wave := range r.Plan.Waves[:min(k-1, len(r.Plan.Waves))] {
 		var left []string
@@ -128,7 +125,7 @@ func (r *Run) LeftBefore(k int) error {
 	return nil
 }
 
-// Of is every component that ended so, in run order.
+// Of returns the components that ended with a status, in run order.
 func (r *Run) Of(end Status) []string {
 	out := []string{}
 	for _, name := range r.Plan.Order() {
@@ -144,7 +141,7 @@ func (r *Run) Of(end Status) []string {
 func (r *Run) Blocked() []Skip {
 	out := []Skip{}
 	for _, name := range r.Plan.Order() {
-		// One that was applied in a group with what it follows did run.
+		// A component in a group may have run together with the dependency that failed.
 		ran := r.ends[name] == OK || r.ends[name] == Fail
 		if by := r.blocked[name]; by != "" && !ran {
 			out = append(out, Skip{Component: name, Reason: Blocked, BlockedBy: by})
@@ -153,8 +150,7 @@ func (r *Run) Blocked() []Skip {
 	return out
 }
 
-// Status is the end of the run so far. gated says that it stopped at a gate of its
-// own.
+// Status returns the run's status so far. gated reports that the run stopped at a gate of its own.
 func (r *Run) Status(gated bool) Status {
 	switch {
 	case len(r.Of(Fail)) > 0:

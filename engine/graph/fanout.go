@@ -7,9 +7,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// FanOutDigest names a selection with its order and edges (component-fan-out).
-// inputs, when not nil, adds each component's input digest, null for a component
-// without one. A resume narrows the selection and keeps the digest of the whole.
+// FanOutDigest returns the digest of a selection with its order and dependencies, which is what a fan-out's approval
+// names. inputs, if not nil, adds each component's input digest. A resumed fan-out keeps the digest of the whole
+// selection.
 func FanOutDigest(components []*project.Component, s Selection, inputs map[string]digest.Digest) (digest.Digest, error) {
 	byName := make(map[string]*project.Component, len(components))
 	for _, c := range components {

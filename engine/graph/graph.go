@@ -1,7 +1,9 @@
-// Package graph derives what runs from what changed: components claim changed
-// units, dependents follow, waves give the order. It decides on plain data and may
-// not do I/O. Input order never matters, time is linear in components and
-// dependencies, and results are sorted by name.
+// Package graph selects the components to run for a change, and orders them. A component is selected if it deploys a
+// changed unit, such as a root, or depends on a selected component. A wave is a set of components that can run at the
+// same time.
+//
+// It does no I/O. Input order never matters, time is linear in components and dependencies, and results are sorted by
+// name.
 package graph
 
 import (
@@ -11,15 +13,16 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Selection is what a change reaches. Its JSON is the report's selection.
+// Selection is the components that a change affects. Reports include it as JSON.
 type Selection struct {
-	// Changed components claim a changed unit, or were changed themselves.
+	// Changed are the components that deploy a changed unit, or whose own declaration changed.
 	Changed []string `json:"changed"`
-	// Dependents follow a changed component, directly or through others.
+	// Dependents depend on a changed component, directly or through others.
 	Dependents []string `json:"dependents"`
-	// Unclaimed are changed units no component claims: warn, never drop.
+	// Unclaimed are the changed units that no component deploys. Callers must warn about them.
 	Unclaimed []string `json:"unclaimed"`
-	// Indeterminate components claim only units a source diff cannot judge.
+	// Indeterminate are the components that deploy no Terraform root, so that a diff of files cannot tell whether they
+	// changed.
 	Indeterminate []string `json:"indeterminate"`
 	// Waves hold Changed and Dependents in dependency order.
 	Waves [][]string `json:"waves"`
@@ -37,10 +40,10 @@ func Validate(components []*project.Component) error {
 // Changes is what a change touched.
 type Changes struct {
 	Roots []string // names of changed terraform roots
-	// Components whose own declaration changed.
+	// Components are those whose own declaration changed.
 	Components []string
-	// Canary components that are selected form the first wave. One that follows
-	// another selected component can't go first and is refused.
+	// Canary names components that, if selected, run first in a wave of their own. One that depends on another selected
+	// component is refused.
 	Canary []string
 }
 
@@ -80,15 +83,15 @@ func SelectChanges(components []*project.Component, ch Changes) (Selection, erro
 	return s, nil
 }
 
-// indeterminate: the component claims units and none of them is a terraform
-// root, the only kind judged by a diff of sources.
+// indeterminate reports whether a component deploys units and none is a Terraform root, the only kind for which changed
+// files tell that it changed.
 func indeterminate(c *project.Component) bool {
 	units := c.Units()
 	return len(units) > 0 && !slices.ContainsFunc(units, func(u project.Unit) bool { return u.Kind == project.UnitRoot })
 }
 
-// Seeds returns the components outside the selection that a selected one
-// depends on directly: their outputs are read, not made. Sorted.
+// Seeds returns the unselected components that a selected one depends on directly, sorted. Their current outputs are
+// read.
 func Seeds(components []*project.Component, s Selection) []string {
 	selected := map[string]bool{}
 	for _, name := range s.Order() {
@@ -109,9 +112,8 @@ func Seeds(components []*project.Component, s Selection) []string {
 	return slices.Compact(seeds)
 }
 
-// WithUpstreams adds to a selection what it depends on, directly and through others:
-// what an environment needs that nothing was applied to before. What is disabled stays
-// out.
+// WithUpstreams adds to a selection all enabled components that it depends on, directly or not. An environment in which
+// nothing was applied yet needs them.
 func WithUpstreams(components []*project.Component, s Selection) (Selection, error) {
 	g := newIndex(components)
 	wanted, err := g.ids(s.Order(), "selected component")

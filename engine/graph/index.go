@@ -48,7 +48,7 @@ func (g *index) ids(names []string, what string) (map[int]bool, error) {
 	return ids, nil
 }
 
-// declared lists the components, the first of many.
+// declared lists the first few components, for a message.
 func (g *index) declared() string {
 	const shown = 20
 	names := slices.Sorted(maps.Keys(g.byName))
@@ -58,9 +58,8 @@ func (g *index) declared() string {
 	return strings.Join(names, ", ")
 }
 
-// changed marks the enabled components a change touches and returns the changed
-// roots nobody claims, sorted. A disabled component claims its root but is not
-// changed by it.
+// changed marks the enabled components that a change touches, and returns the changed roots that no component deploys,
+// sorted. The root of a disabled component is in neither result.
 func (g *index) changed(ch Changes) (marked []bool, unclaimed []string, err error) {
 	own, err := g.ids(ch.Components, "changed component")
 	if err != nil {
@@ -94,7 +93,7 @@ func (g *index) changed(ch Changes) (marked []bool, unclaimed []string, err erro
 	return marked, unclaimed, nil
 }
 
-// closure marks the given components and everything that follows them.
+// closure marks the given components and everything that depends on them.
 func (g *index) closure(start []bool) []bool {
 	reached := slices.Clone(start)
 	var queue []int
@@ -116,8 +115,7 @@ func (g *index) closure(start []bool) []bool {
 	return reached
 }
 
-// canGoFirst refuses a canary that would run before, or beside, a selected
-// component it follows.
+// canGoFirst refuses a canary that would run before, or at the same time as, a selected component that it depends on.
 func (g *index) canGoFirst(selected []bool, canary map[int]bool) error {
 	orders := Orders(g.components)
 	for _, i := range slices.Sorted(maps.Keys(canary)) {

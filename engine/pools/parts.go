@@ -1,7 +1,7 @@
 package pools
 
-// Parts divides components into the smallest sets that are planned apart. needs returns the components
-// that one depends on or reads; those that are not in order join nothing. Each set keeps that order.
+// Parts divides components into the smallest sets that can be planned independently. needs returns the components that
+// one depends on or reads, and those that are not in order are ignored. Each set keeps that order.
 func Parts(order []string, needs func(component string) []string) [][]string {
 	index := make(map[string]int, len(order))
 	first := make([]int, len(order))
@@ -37,11 +37,11 @@ func Parts(order []string, needs func(component string) []string) [][]string {
 	return parts
 }
 
-// Last is River's lowest priority.
+// Last is the lowest priority in River, the job queue.
 const Last = 4
 
-// Priority returns River's priority for the part with an index, of which 1 runs first. The first
-// parts of every plan go before the later ones of any, so a small plan does not wait for a large one.
+// Priority returns the job priority for the part with an index, where 1 runs first. The first parts of every plan go
+// before the later parts of any, so a small plan does not wait for a large one.
 func Priority(index int) int {
 	priority := 1
 	for limit := 8; index >= limit && priority < Last; limit *= 4 {

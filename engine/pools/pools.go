@@ -1,4 +1,5 @@
-// Package pools says in which queue a job belongs, and which queues a process takes jobs from. It does no I/O.
+// Package pools says in which queue a job belongs, and which queues a process takes jobs from. A pool is a named set of
+// workers to which the operator maps environments. The package does no I/O.
 package pools
 
 import (
@@ -6,7 +7,7 @@ import (
 	"strings"
 )
 
-// Names with a meaning of their own.
+// Reserved names of pools.
 const (
 	// Default is the pool of the environments that the operator has not mapped.
 	Default = "default"
@@ -20,7 +21,7 @@ type Layout struct {
 	Names []string
 	// Mapped says that the operator maps environments to pools. Each job then has one environment.
 	Mapped bool
-	// Own is the process's setting: a pool, None, or "" for Default and the work of a server.
+	// Own is the pool that the process was started with: a name, None, or "" for a server that also works for Default.
 	Own string
 }
 
@@ -47,8 +48,8 @@ func (l Layout) Queue(work, pool string) string {
 	return work + "-" + pool
 }
 
-// Queues returns those of one kind of work that the process takes jobs from. With a mapping,
-// a server takes the jobs that have no pool yet, and only passes them on.
+// Queues returns the queues of one kind of work that the process takes jobs from. With a mapping, a server takes the
+// jobs that have no pool yet, and only passes them on.
 func (l Layout) Queues(work string) (queues []string) {
 	if pool := l.Works(); pool != "" {
 		queues = append(queues, l.Queue(work, pool))
@@ -68,7 +69,7 @@ func (l Layout) Split(queue string) (work, pool string) {
 	return work, pool
 }
 
-// Matches reports whether a name of the mapping, in which * stands for any text, is that of an environment.
+// Matches reports whether an environment's name matches a glob, in which * stands for any text.
 func Matches(glob, env string) bool {
 	same, _ := path.Match(glob, env) // the settings allow no other wildcard
 	return same

@@ -1,6 +1,5 @@
-// Package pullenv decides about the environments that pull requests have of their
-// own: what they are called, which states one of them has, and in which order these
-// end. It decides on lines of the ledger; whoever applies and destroys writes them.
+// Package pullenv describes the temporary environments of pull requests: their names, the states that each has, and
+// the order in which to destroy those. It works on lines of the ledger, which the code that applies and destroys writes.
 //
 // Their code is unapproved, so chant chooses where the state goes: the Terraform workspace pr-N. If users
 // set a key or a path, one mistake could point that code at a real state.
@@ -16,23 +15,22 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Name is the environment of a pull request; it names the workspace of each of its
-// states too.
+// Name returns the name of a pull request's environment, which is also the Terraform workspace of its states.
 func Name(number int) string { return fmt.Sprintf("pr-%d", number) }
 
 // Path is the file on the ledger that keeps the states of a pull request's
 // environment, under a ledger prefix.
 func Path(prefix string, number int) string { return prefix + "_pull-envs/" + Name(number) + ".jsonl" }
 
-// Entry is one line: from when it was written the state may hold what the merge of
-// Head into Base makes, or, when Ended, nothing.
+// Entry is one line of that file. It says that a state may now contain the resources of Head merged into Base or, if
+// Ended is set, that it was destroyed.
 type Entry struct {
 	Component, Root string
-	// State names where the state is, so that a root whose backend changed has two.
+	// State is the location of the state, so a root whose backend changed has two entries.
 	State      string
 	Head, Base string // commits; what ends a state has to be made from the same
-	// DependsOn are the components that this one follows, which stay as long as it does,
-	// also where its commits are gone.
+	// DependsOn are the components that must be destroyed after this one. They are stored because the commits may be gone
+	// by then.
 	DependsOn []string
 	Timestamp string // UTC with milliseconds
 	Ended     bool
@@ -65,8 +63,8 @@ func (e *Entry) texts() map[string]*string {
 	}
 }
 
-// Parse reads the lines of an environment and counts those it does not understand:
-// they may name a state that still holds something.
+// Parse reads an environment's file, and counts the lines that it does not understand. Those may name a state that
+// still has resources.
 func Parse(data []byte) (entries []Entry, skipped int) {
 	for line := range bytes.Lines(data) {
 		line = bytes.TrimSpace(line)
@@ -107,8 +105,7 @@ func parseLine(line []byte) (Entry, bool) {
 	return e, ok && version == "1"
 }
 
-// Standing are the states that may hold something, each with its latest entry, by
-// component, root and state.
+// Standing returns the latest entry of each state that may still have resources, sorted by component, root and state.
 func Standing(entries []Entry) []Entry {
 	latest := map[string]Entry{}
 	for _, e := range entries {
@@ -127,9 +124,8 @@ func Standing(entries []Entry) []Entry {
 	return standing
 }
 
-// LastFirst orders components so that each ends after all that depend on it.
-// Dependencies on others than those named are left out. Components that were applied
-// from different commits may depend on one another in a circle, which has no order.
+// LastFirst returns the order in which to destroy components: each after all that depend on it. It ignores dependencies
+// on components that are not keys. It fails on a cycle, which components applied from different commits can form.
 func LastFirst(dependsOn map[string][]string) ([]string, error) {
 	left := maps.Clone(dependsOn)
 	var order []string

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Finding is an item without effect.
+// Finding is an item of the settings that has no effect.
 type Finding struct {
 	Message, Fix string
 	// About are the repositories whose contents it was compared with.
@@ -20,11 +20,12 @@ type Finding struct {
 // Result is what Check found.
 type Result struct {
 	Unmatched []Finding
-	// Unchecked has the keys of the settings that may match something that is not known.
+	// Unchecked has the keys of the settings that could not be checked, because they may match something that is not known.
 	Unchecked []string
 }
 
-// Check compares entries with what is known. Of a partial list, it judges only the entries that concern a repository in it.
+// Check finds the items that select nothing. If known is partial, it judges only the entries that concern a repository
+// in it.
 func Check(entries []Entry, known Known) Result {
 	c := &checker{Known: known, taken: map[claim]bool{}}
 	for _, e := range entries {
@@ -128,7 +129,8 @@ func (c *checker) repository(item Item, served bool) {
 	}
 }
 
-// withoutEnv reports a repository that is named beside others which have the entry's environments.
+// withoutEnv reports a repository that an entry names although it has none of the entry's environments, while others
+// do.
 func (c *checker) withoutEnv(e Entry, repos []Repository) {
 	for _, item := range e.Items[Repositories] {
 		at := slices.IndexFunc(repos, func(r Repository) bool { return c.selects(item, r.Repo) })
@@ -141,7 +143,8 @@ func (c *checker) withoutEnv(e Entry, repos []Repository) {
 	}
 }
 
-// items judges nothing if no repository has a declaration, because the settings may be written first.
+// items checks an entry's environments or roots. It skips them if no repository has a declaration yet, because the
+// settings may be written first.
 func (c *checker) items(e Entry, kind string, s scope) {
 	var claims []claim
 	for _, item := range e.Items[kind] {
@@ -164,7 +167,8 @@ func (c *checker) items(e Entry, kind string, s scope) {
 	}
 }
 
-// advice names what was probably meant: the same in other capitals, without slashes around it, or by its directory.
+// advice suggests what an item probably meant: a name in another case, without surrounding slashes, or the root in that
+// directory.
 func (s scope) advice(text string) string {
 	loose := strings.ToLower(strings.Trim(path.Clean(strings.TrimSpace(text)), "/"))
 	var names []string

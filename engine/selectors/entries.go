@@ -34,9 +34,9 @@ type Item struct {
 
 // Entry has the selectors of one element of a list, such as pools[1], or one item of a setting that is no such list.
 type Entry struct {
-	// List is empty for the latter.
+	// List is the key of that list, or "" for a setting that is no list.
 	List string
-	// Items and First are by the value of the tag.
+	// Items and First are keyed by the value of the "selects" tag.
 	Items map[string][]Item
 	First map[string]bool
 }
@@ -44,7 +44,7 @@ type Entry struct {
 // Entries reads the tagged fields of a struct, in the order of the file.
 func Entries[T any](settings *T) []Entry { return entriesIn(reflect.ValueOf(settings).Elem(), "", "") }
 
-// Items returns those of one value of the tag.
+// Items returns the items of the entries whose "selects" tag has the value kind.
 func Items(entries []Entry, kind string) (items []Item) {
 	for _, e := range entries {
 		items = append(items, e.Items[kind]...)

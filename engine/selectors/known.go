@@ -16,7 +16,7 @@ type Known struct {
 	// Served are the repositories. Partial reports that there may be more.
 	Served  []Repository
 	Partial bool
-	// Exists has the forge's answer for each name that it was asked about, as that is written.
+	// Exists says, for each name that the forge was asked about, whether it has that repository.
 	Exists map[string]bool
 }
 
@@ -26,7 +26,7 @@ type Repository struct {
 
 	// Envs is empty if it has no declaration, or is archived.
 	Envs []Env
-	// Unread reports that it may have environments.
+	// Unread reports that its declaration was not read, so it may have environments.
 	Unread bool
 }
 
@@ -36,7 +36,7 @@ type Env struct {
 	Roots []Root
 }
 
-// Root is a root or another step. Its name starts with its workspace member, if it has one.
+// Root is a root or another step. Its name starts with its workspace project, if it has one.
 type Root struct{ Name, Dir string }
 
 // EnvsOf lists a declaration's environments, with the roots of projects if any are given.
@@ -97,7 +97,7 @@ func (k Known) Needs(entries []Entry, r engine.Repo) (envs, roots bool) {
 	return envs, roots
 }
 
-// covers is true for an entry that lists no repositories.
+// covers reports whether an entry applies to a repository. One that lists none applies to all.
 func (k Known) covers(e Entry, r engine.Repo) bool {
 	for _, item := range e.Items[Repositories] {
 		if k.selects(item, r) {

@@ -37,5 +37,5 @@ func Root(name, dir string, fields ...Field) Field {
 	return Set("terraform.roots", Object(Field{name, Object(append([]Field{Set("dir", Text(dir))}, fields...)...)}))
 }
 
-// PlainRoots deploys the roots that have no component.
+// PlainRoots returns the block that turns on terraform.plainRoots, which deploys roots without a component file.
 func PlainRoots(file string) Block { return In(file, On("terraform.plainRoots")) }

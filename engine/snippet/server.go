@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Server is the path of the server's configuration file. It is empty if there is none, and in text for a forge.
+// Server is the path of the server's configuration file. It is empty if there is none, and in messages that are posted
+// to a forge.
 type Server string
 
 // Name is the file's name in a message.
@@ -29,7 +30,7 @@ func (s Server) beside(words ...string) string {
 	return path.Join(dir, notInFileName.ReplaceAllString(strings.Join(words, "-"), "-"))
 }
 
-// Secret refers to a file that is named after its setting.
+// Secret returns a reference to a secret's file, with a suggested path that is named after the setting.
 func (s Server) Secret(key string) Value {
 	return Text("file:" + s.beside(strings.Split(key, ".")...))
 }
@@ -40,7 +41,7 @@ type Entry struct {
 	Roots, Owners         []string
 }
 
-// With returns the item with these sets.
+// With returns the item of credentials with the given fields.
 func (e Entry) With(sets ...Field) Value {
 	return Object(append([]Field{
 		Set("repository", Text(e.Repository)), Set("env", Text(e.Env)),

@@ -1,5 +1,5 @@
-// Package snippet writes the blocks that messages tell people to add to a file.
-// A block starts at the top of its file, and has every required field. Capitals mark a value that chant does not know.
+// Package snippet builds the blocks of JSON or YAML that messages tell users to add to a file. A block is written from
+// the file's top level, and has every required field. Capitals mark a value that the user must fill in.
 package snippet
 
 import (
@@ -22,7 +22,7 @@ type Field struct {
 	Value Value
 }
 
-// Text is absent if s is empty.
+// Text returns a string value, which is absent if s is empty.
 func Text(s string) Value {
 	if s == "" {
 		return Value{}
@@ -38,7 +38,7 @@ func Bool(b bool) Value {
 	return Value{scalar: "false"}
 }
 
-// List is absent without items.
+// List returns a list, which is absent without items.
 func List(items ...Value) Value {
 	return Value{items: slices.DeleteFunc(slices.Clone(items), Value.absent)}
 }
@@ -52,7 +52,7 @@ func Texts(all ...string) Value {
 	return List(items...)
 }
 
-// Object joins the objects that have the same key, because a file may have each key once.
+// Object returns an object. It merges fields that have the same key, because a file may have each key only once.
 func Object(fields ...Field) (v Value) {
 	byKey := map[string][]Value{}
 	for _, f := range fields {
@@ -100,13 +100,14 @@ func In(file string, fields ...Field) Block { return Block{file, Object(fields..
 // Empty reports whether there is nothing to add.
 func (b Block) Empty() bool { return b.top.absent() }
 
-// Add is the advice for a message of one line.
+// Add returns the advice to add the block, on one line.
 func (b Block) Add() string { return "add to " + b.File + ": " + b.JSON() }
 
-// JSON is one line, which is also YAML. It has no spaces, so that a note shows it as one code span.
+// JSON returns the block on one line, which is valid YAML too. It has no spaces, so that a comment shows it as one code
+// span.
 func (b Block) JSON() string { return b.top.json() }
 
-// YAML has no final newline. Print it without indentation, so that it fits the rest of its file.
+// YAML returns the block without a final newline. Print it without indentation, so that it can be pasted as it is.
 func (b Block) YAML() string { return strings.Join(b.top.yaml(), "\n") }
 
 func (v Value) json() string {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// deliveryLag is how much older than its webhook a review is expected to be at most.
+// deliveryLag is the longest expected delay between a review and its webhook.
 const deliveryLag = time.Minute
 
 // Review is an approving review that the forge lists as valid. At is zero if the forge does not say.
@@ -25,21 +25,21 @@ func (i Item) mayBe(r Review) bool {
 	return r.Author == i.Author.ID
 }
 
-// Follows reports whether a review is the announced approval, or an older one by the same person.
+// Follows reports whether a listed review is the approval that the item announces, or an older one by the same user.
 func (i Item) Follows(r Review) bool {
 	return i.mayBe(r) && (i.Ref.ID != 0 || !r.At.After(i.Received))
 }
 
-// Listed reports whether the forge lists an announced approval.
+// Listed reports whether the forge now lists the approval that the item announces.
 func (i Item) Listed(reviews []Review) bool {
 	return slices.ContainsFunc(reviews, func(r Review) bool {
 		return i.mayBe(r) && (i.Ref.ID != 0 || r.At.IsZero() || r.At.After(i.Received.Add(-deliveryLag)))
 	})
 }
 
-// Withdrawn reports whether the forge shows an announced withdrawal. approvals are the reviewer's on the
-// ledger. Without an ID, a listed review is the withdrawn one only if an approval from before the
-// webhook rests on it: people withdraw and approve again, and the webhook may come after both.
+// Withdrawn reports whether the forge now shows the withdrawal that the item announces. approvals are the reviewer's on
+// the ledger. If the item has no ID, a listed review is the withdrawn one only if it gave an approval before the
+// webhook came: users withdraw and approve again, and the webhook may come after both.
 func (i Item) Withdrawn(reviews []Review, approvals []gate.Record) bool {
 	return !slices.ContainsFunc(reviews, func(r Review) bool {
 		return i.mayBe(r) && (i.Ref.ID != 0 || slices.ContainsFunc(approvals, func(a gate.Record) bool { return restsOn(a, r, i.Received) }))

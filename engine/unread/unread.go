@@ -1,5 +1,6 @@
-// Package unread decides about the comments and reviews that a webhook has announced and that the server
-// has not read from the forge yet. A webhook's text can delay a record or an apply, and never starts or approves one.
+// Package unread tracks the comments and reviews that a webhook has announced and that the server has not yet read from
+// the forge. One of them may be a revocation, so it holds the applies that it could stop. A webhook's text can delay a
+// record or an apply, but never starts or approves one.
 package unread
 
 import (
@@ -19,13 +20,13 @@ const (
 	Withdrawal Kind = "withdrawal" // of an approving review
 )
 
-// Item is one thing to read. The ID of Ref is 0 if the webhook has none. Text then identifies a comment.
+// Item is one comment or review to read. The ID of Ref is 0 if the webhook has none. Text then identifies a comment.
 type Item struct {
 	Kind   Kind              `json:"kind"`
 	Ref    engine.CommentRef `json:"ref"`
 	Author engine.Actor      `json:"author"`
 	Text   string            `json:"text,omitempty"` // a hash
-	// Received is when the webhook came. The forge is asked again until Due, and then by each sweep.
+	// Received is when the webhook came. The server retries until Due, and after that only in its periodic sweep.
 	Received time.Time `json:"received"`
 	Due      time.Time `json:"due"`
 	Stops    []Stop    `json:"stops,omitempty"`
@@ -68,8 +69,8 @@ func (i Item) Cancels() bool {
 	return slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Cancel })
 }
 
-// Objects reports whether the item may end an approval of the pull request that it is on. The scope of its stops
-// does not tell: a revoke from before the merge has the whole branch if its webhook was processed after the merge.
+// Objects reports whether the item may end an approval of the pull request that it is on. The scope of its stops does
+// not tell, because a revocation whose webhook was processed after the merge covers the whole branch.
 func (i Item) Objects() bool {
 	return i.Ref.Number != 0 && slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Revoke || s.Verb == Dismiss })
 }
@@ -97,7 +98,8 @@ func (l List) Where(match func(Item) bool) List {
 	return slices.DeleteFunc(slices.Clone(l), func(i Item) bool { return !match(i) })
 }
 
-// With adds an item, or renews it. A withdrawal ends the wait for the approval, which may never be listed.
+// With adds an item, or renews it. A withdrawal replaces the item for the approval, which the forge may then never
+// list.
 func (l List) With(item Item) List {
 	return append(l.Where(func(i Item) bool {
 		withdrawn := item.Kind == Withdrawal && i.Kind == Approval && i.Ref.Number == item.Ref.Number && i.Author.ID == item.Author.ID
@@ -118,7 +120,7 @@ func (l List) Find(item Item) (Item, bool) {
 	return item, false
 }
 
-// Released ends the stops of an item for which end is true. The item is still read if it appears.
+// Released removes those of an item's stops for which end is true. The item is still read if it appears.
 func (l List) Released(item Item, end func(Stop) bool) List {
 	out := slices.Clone(l)
 	if i := slices.IndexFunc(out, item.Is); i >= 0 {
@@ -127,7 +129,7 @@ func (l List) Released(item Item, end func(Stop) bool) List {
 	return out
 }
 
-// Hold decides about an apply. It is to wait while an item may soon be read. Otherwise it may not
+// Hold says whether unread items affect an apply. wait is true while one may soon be read. Otherwise the apply must not
 // start if held is not empty. A cancel always makes it wait, because only an existing job can be cancelled.
 func (l List) Hold(a Apply, now time.Time) (held List, wait bool) {
 	held = l.Where(func(i Item) bool { return i.Holds(a) })
