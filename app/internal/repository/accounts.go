@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// AccessOf returns an account as it is now, and its permission. A deleted account has neither a permission nor a login.
+// AccessOf returns an account's current login and permission. A deleted account has neither.
 func AccessOf(ctx context.Context, forge forges.Forge, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
 	if who.Login == "" {
 		permission, err := PermissionOf(ctx, forge, repo, who.Login)
@@ -56,7 +56,7 @@ func WithOtherNames(ctx context.Context, s *Client, names []string) ([]string, e
 	return known.WithOtherNames(names), err
 }
 
-// FindAccounts adds to some accounts those of the authors whom neither they nor the ledger have.
+// FindAccounts adds to found the accounts of those authors that neither it nor the ledger has yet.
 func FindAccounts(ctx context.Context, s *Client, found record.Accounts, authors []string) (record.Accounts, error) {
 	if s.Forge == nil {
 		return found, nil
@@ -79,7 +79,7 @@ func FindAccounts(ctx context.Context, s *Client, found record.Accounts, authors
 	return found, nil
 }
 
-// AccountFiles returns the lines that store those of some accounts which the ledger lacks.
+// AccountFiles returns the ledger lines that store the accounts which the ledger does not have yet.
 func AccountFiles(snap *ledger.Snapshot, accounts ...record.Account) ([]ledger.File, error) {
 	known, err := readAccounts(snap)
 	if err != nil {
@@ -95,7 +95,8 @@ func AccountFiles(snap *ledger.Snapshot, accounts ...record.Account) ([]ledger.F
 	return files, nil
 }
 
-// NoteRename stores the new name of an author's account. Call it before checking that person's approval.
+// NoteRename stores the new name of an author's account. Call it before checking that user's approval, so that renaming
+// does not let an author approve.
 func NoteRename(ctx context.Context, s *Client, who engine.Actor) error {
 	account := AccountOf(s, who)
 	known, err := s.knownAccounts(ctx)

@@ -19,11 +19,11 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// resolvedMu is not a field, because a Client may be copied.
+// resolvedMu guards Client.resolved. It is not a field, because a Client may be copied.
 var resolvedMu sync.Mutex
 
-// ResolveAuthors returns the recorded authors of a merge, with the other names of their accounts, and with the addresses
-// resolved that have been linked or mapped since. It asks the forge only if one is unknown.
+// ResolveAuthors returns the recorded authors of a merge, with the other names of their accounts. Email addresses that
+// have since been linked or mapped to a user are replaced. It asks the forge only if an address is unknown.
 func ResolveAuthors(ctx context.Context, s *Client, m record.Merge) ([]string, error) {
 	known, err := s.knownAccounts(ctx)
 	if err != nil {
@@ -113,7 +113,8 @@ func (s *Site) resolveAgain(ctx context.Context, m record.Merge) ([]string, erro
 	return WithMapped(ctx, s, cmp.Or(change.BaseBranch, s.DefaultBranch), applygates.Resolve(m.Authors, linked))
 }
 
-// WithMapped resolves addresses by the server's rules, and by the entries of x-bot.authors that are approved on a branch.
+// WithMapped replaces unknown email addresses among authors, using the central rules and the approved entries of
+// x-bot.authors on a branch.
 func WithMapped(ctx context.Context, s *Client, branch string, authors []string) ([]string, error) {
 	authors, final := s.mappedByServer(authors)
 	if final || !applygates.HasUnknown(authors) || branch == "" {
@@ -133,7 +134,8 @@ func WithMapped(ctx context.Context, s *Client, branch string, authors []string)
 	return applygates.Resolve(authors, applygates.MappedAuthors(s.Repo.Instance.Login, b.Declaration, held...)), nil
 }
 
-// mappedByServer resolves addresses by the server's rules. final reports that x-bot.authors does not count.
+// mappedByServer replaces unknown email addresses using the central rules. final reports that x-bot.authors does not
+// count.
 func (s *Site) mappedByServer(authors []string) (_ []string, final bool) {
 	owners, final := Central(s).Authors()
 	if len(owners) == 0 {
@@ -143,7 +145,8 @@ func (s *Site) mappedByServer(authors []string) (_ []string, final bool) {
 	return applygates.Resolve(authors, applygates.MappedAuthors(s.Repo.Instance.Login, declared)), final
 }
 
-// heldOnBranch returns the earlier declarations that still hold in any environment of a branch.
+// heldOnBranch returns the earlier declarations whose approval settings are still in force in any environment of a
+// branch.
 func (s *Site) heldOnBranch(ctx context.Context, b Bound, branch string) (all []*project.Declaration, _ error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
@@ -168,7 +171,8 @@ func (s *Site) heldOnBranch(ctx context.Context, b Bound, branch string) (all []
 	return all, nil
 }
 
-// defaultEnvs returns the default environment under each name that has merge records. The host chooses that name.
+// defaultEnvs returns the default environment once for each name that has merge records, because each host can name it
+// differently.
 func defaultEnvs(snap *ledger.Snapshot, b Bound, member string) (envs []project.Env, _ error) {
 	dirs, err := snap.List(project.LedgerPrefix(member) + "_merges")
 	for _, dir := range dirs {

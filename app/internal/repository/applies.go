@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ReadParts returns the records of the applies that applied only some members at a commit, oldest first.
+// ReadParts returns the records of the partial applies of a commit, which finished only some members, oldest first.
 func ReadParts(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Apply, error) {
 	var parts []record.Apply
 	for {
@@ -33,8 +33,8 @@ func ReadApplies(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Ap
 	return append(applies, *whole), nil
 }
 
-// FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
-// line is the branch, newest first.
+// FirstWith returns the record of the first apply after which every member had applied commit, or nil. line is the
+// branch's commits, newest first.
 func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
 	for _, c := range slices.Backward(line[:1+IndexOf(line, commit)]) {
 		applies, err := ReadApplies(snap, prefix, env, c.SHA)

@@ -20,7 +20,7 @@ import (
 type Approvers struct {
 	site  *Site
 	rules gate.Approvers
-	// unreadPull is the pull request whose reviewers the review rule still lacks, or 0.
+	// unreadPull is the pull request whose reviewers have yet to be read for the review rule, or 0.
 	unreadPull int
 	noOwners   bool
 	planned    func() (string, error)
@@ -106,7 +106,8 @@ func (a *Approvers) readAccount(ctx context.Context, principal string) error {
 	return err
 }
 
-// readPerson reads the account behind an approval, and returns its present principal. That is "" if it can do nothing.
+// readPerson reads the account behind an approval, and returns its current principal, or "" if the account is gone or
+// cannot write.
 func (a *Approvers) readPerson(ctx context.Context, r gate.Record) (string, error) {
 	forge := a.rules.Forge
 	instance := a.site.Repo.Instance
@@ -148,7 +149,7 @@ func (a *Approvers) readPerson(ctx context.Context, r gate.Record) (string, erro
 	return name, nil
 }
 
-// readTeams reads only the memberships that can change the result.
+// readTeams reads an account's teams, but only those that can change the decision.
 func (a *Approvers) readTeams(ctx context.Context, account *gate.Account, principal string) error {
 	for _, list := range a.rules.Lists() {
 		if err := a.readList(ctx, account, principal, list); err != nil || !account.Listed(principal, list) {

@@ -123,13 +123,13 @@ func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) 
 	if !applygates.HasUnknown(authors) {
 		return authors, nil
 	}
-	// The commit's own mapping may be unapproved, so it only adds authors.
+	// The commit's own x-bot.authors may be unapproved, so it can add authors but never remove one.
 	b, err := s.Bound(ctx, sha)
 	return lists.Union(authors, applygates.Resolve(authors, applygates.MappedAuthors(s.Repo.Instance.Login, b.Declaration))), err
 }
 
-// PushAuthors is CommitAuthors for a commit of a mainline. If that is the merge of a git pull, it returns the authors
-// of the commits that it adds to the branch, because those get no records of their own.
+// PushAuthors is CommitAuthors for a pushed commit. For the merge commit of a git pull, it returns the authors of the
+// commits that it adds to the branch, because those get no records of their own.
 func PushAuthors(ctx context.Context, s *Client, pushed git.Commit) (authors []string, _ error) {
 	if len(pushed.Parents) < 2 || pushed.Parent == pushed.Parents[0] {
 		return s.CommitAuthors(ctx, pushed.SHA)

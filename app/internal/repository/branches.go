@@ -37,8 +37,8 @@ func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, err
 	return last != "" && (last == commit || Older(line, commit, last)), err
 }
 
-// PlannedCommit returns the merge that a plan of a pull request was made of. It is "" if a force push
-// removed one of the commits.
+// PlannedCommit returns the merge of head into base, from which a pull request's plan was made. It is "" if a force
+// push removed one of the commits.
 func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
 	commit, _, err := PlannedMerge(ctx, s, number, base, head)
 	return commit, err
@@ -63,8 +63,8 @@ func PlannedMerge(ctx context.Context, s *Site, number int, base, head string) (
 	return commit, conflicts, err
 }
 
-// History is a fetched branch's tip and mainline, newest first, which must not be changed. An
-// environment has its own; see MainlineOf.
+// History returns a fetched branch's tip and mainline, newest first. The slice is shared and must not be changed. An
+// environment has its own mainline; see MainlineOf.
 func (s *Site) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
 	if tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch)); err != nil {
 		return "", nil, err
@@ -159,8 +159,8 @@ func (s *Site) markFetched(branch string) {
 	s.fetched[branch] = true
 }
 
-// Look prefetches a branch and the ledger in one request, and reports whether it got both. After a
-// failure, later reads fetch again and return the error.
+// Look prefetches a branch and the ledger in one request, and reports whether it got both. After a failure, later reads
+// fetch again and return the error.
 func (s *Site) Look(ctx context.Context, branch string) (both bool) {
 	if s.Clone.Remote() == "" || s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...) != nil {
 		return false
@@ -200,7 +200,7 @@ func FetchWithLedger(ctx context.Context, s *Site, branch string, more ...string
 	return nil
 }
 
-// GoOn marks a branch as fetched and, unless snap is nil, caches the ledger.
+// GoOn marks a branch as already fetched and, unless snap is nil, caches the ledger.
 func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
 	s.markFetched(branch)
 	if snap != nil {
@@ -221,8 +221,8 @@ func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 	return tip, err
 }
 
-// FetchTip fetches a branch unless the clone's copy of it has a tip, which another clone may have seen. After a
-// fast-forward, the clone can have that commit as a pull request's head, and still be behind.
+// FetchTip fetches a branch unless the clone's copy of it already contains tip. Having the commit is not enough: after
+// a fast-forward it may be there only as a pull request's head.
 func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
 	if known, err := s.Clone.Resolve(ctx, s.BranchRef(branch)); err == nil {
 		if has, err := s.Clone.IsAncestor(ctx, tip, known); err == nil && has {
@@ -240,8 +240,8 @@ func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
 	return s.Clone.FetchCommit(ctx, head, s.Repo.Instance.HeadRef(number), fmt.Sprintf("refs/chant/pull/%d", number))
 }
 
-// Carriers lists the commits of a fetched branch from its tip down to a merge, and their green tags. The
-// list is empty if the branch lacks the merge.
+// Carriers lists the commits of a fetched branch from its tip down to a merge, whose applies include that merge, and
+// their green tags. The list is empty if the branch lacks the merge.
 func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
 	_, line, err := s.History(ctx, branch)
 	if err != nil {

@@ -16,31 +16,31 @@ import (
 // Server is what only the server knows about a repository. Other hosts have the zero value.
 type Server struct {
 	Rules central.Set
-	// Reloaded returns the rules that hold now, which differ from Rules after a reload. It may be nil.
+	// Reloaded returns the current central rules, which differ from Rules after the settings are reloaded. It may be nil.
 	Reloaded func() central.Set
-	// Key seals what the server writes to the ledger.
+	// Key is the secret with which the server seals what it writes to the ledger, so that it can recognise its own commits.
 	Key []byte
-	// FormerKeys have sealed what it wrote while it ran without its database.
+	// FormerKeys are the keys that the server used while it ran without its database.
 	FormerKeys [][]byte
 	// Scans stores how far the ledger is trusted.
 	Scans Scans
 }
 
-// OnServer returns a copy of a client that has a server's rules.
+// OnServer returns a copy of a client that has the server's central rules and keys.
 func OnServer(s *Client, server Server) *Client {
 	own := *s
 	own.server = server
 	return &own
 }
 
-// UnderRules returns a copy of a client, for reading, with other rules of the server.
+// UnderRules returns a copy of a client, for reading only, with other central rules.
 func UnderRules(s *Client, rules central.Set) *Client {
 	server := s.server
 	server.Rules = rules
 	return OnServer(s, server)
 }
 
-// UnderNewestRules returns a client that has the rules of the server's last reload.
+// UnderNewestRules returns a client with the central rules of the server's last reload.
 func UnderNewestRules(s *Client) *Client {
 	if s.server.Reloaded == nil {
 		return s
@@ -48,7 +48,7 @@ func UnderNewestRules(s *Client) *Client {
 	return UnderRules(s, s.server.Reloaded())
 }
 
-// Central returns the server's rules for the repository.
+// Central returns the central rules that select the repository.
 func Central(s *Client) central.Set {
 	if s == nil {
 		return nil
@@ -56,13 +56,13 @@ func Central(s *Client) central.Set {
 	return s.server.Rules
 }
 
-// Enforced returns the server's rules that hold in an environment.
+// Enforced returns the central rules that are enforced in an environment.
 func Enforced(s *Client, env string) []project.CentralRule {
 	return Central(s).In(env).Enforced().Requirements()
 }
 
-// Unenforceable says why the server cannot trust an environment's records or enforce its rules there, so that nothing
-// may apply. The Wait is zero if it can.
+// Unenforceable says why nothing may apply in an environment: the server cannot trust its records, or cannot enforce
+// its central rules there. Otherwise the Wait is zero.
 func Unenforceable(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env) (mergestatus.Wait, error) {
 	rules := Enforced(s, env.Name)
 	if len(rules) == 0 {
@@ -105,7 +105,8 @@ func WriteRule(ctx context.Context, s *Client, policy project.Rule, dir string) 
 	return WriteCentralPolicy(files, dir)
 }
 
-// WriteCentralPolicy writes a server's policy from the files that it loaded, so that later edits to them change nothing.
+// WriteCentralPolicy writes a central rule's policy from the copy that the server loaded, so that later edits to its
+// files change nothing.
 func WriteCentralPolicy(files map[string][]byte, dir string) (err error) {
 	for name, data := range files {
 		to := filepath.Join(dir, central.PolicyDir, name)

@@ -31,12 +31,12 @@ func TreeOf(c *Checkout) *tfscan.Tree {
 	return c.tree
 }
 
-// Unpacked returns a Checkout of files that are no commit.
+// Unpacked returns a Checkout of a directory that does not belong to a commit.
 func Unpacked(dir string, w *project.Workspace) *Checkout {
 	return &Checkout{Dir: dir, Workspace: w, tree: tfscan.NewTree(os.DirFS(dir))}
 }
 
-// FindProject returns the project of a workspace member.
+// FindProject returns the workspace project with a name.
 func FindProject(w *project.Workspace, member string) (project.Project, error) {
 	for _, p := range w.Projects {
 		if p.Member == member {
@@ -57,13 +57,13 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	return s.load(commit, dir, tfscan.Known{})
 }
 
-// Borrow is Site.Checkout for work that applies nothing. It reuses the files and scans of an earlier checkout.
-// release takes dir away, and must be called unless there is an error.
+// Borrow is Site.Checkout for work that applies nothing. It reuses the files and parsed code of an earlier checkout.
+// Unless there is an error, the caller must call release, which removes dir.
 func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, release func(), err error) {
 	return BorrowBeside(ctx, s, nil, commit, dir)
 }
 
-// BorrowBeside is Borrow that shares the scans of another checkout in memory, where more of them fit. other may be nil.
+// BorrowBeside is Borrow, but shares the parsed code that another checkout has in memory. other may be nil.
 func BorrowBeside(ctx context.Context, s *Site, other *Checkout, commit, dir string) (c *Checkout, release func(), err error) {
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
 		return nil, nil, fmt.Errorf("checking out %s: %w", commit, err)

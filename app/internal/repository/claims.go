@@ -15,8 +15,9 @@ import (
 // IsServer reports whether a client is that of a server, which seals what it writes.
 func IsServer(s *Client) bool { return s.server.Key != nil }
 
-// Claim stores the server's role in the environments of a branch, and undoes the changes of others that it does not
-// believe. envs is empty for a branch that declares none. Other hosts claim nothing.
+// Claim records on the ledger which environments of a branch the server manages, and reverts the changes by others that
+// it does not believe; see package custody. envs is empty for a branch that declares none. On other hosts it does
+// nothing.
 func Claim(ctx context.Context, s *Client, snap *ledger.Snapshot, branch string, envs []project.Env) error {
 	if !IsServer(s) {
 		return nil
@@ -43,7 +44,8 @@ func Claim(ctx context.Context, s *Client, snap *ledger.Snapshot, branch string,
 	return Pushed(s.Ledger.UpdateFetched(ctx, "Records of the server", claim))
 }
 
-// roles leaves out the environments that have doubtful records, which stay unclaimed until an operator accepts them.
+// roles returns the server's role in each environment. It leaves out those with records that someone else wrote, until
+// an operator accepts them.
 func (s *Client) roles(ctx context.Context, snap *ledger.Snapshot, claims custody.Claims, envs []project.Env) (map[string]custody.Role, error) {
 	roles := map[string]custody.Role{}
 	for _, env := range envs {
@@ -62,8 +64,8 @@ func (s *Client) roles(ctx context.Context, snap *ledger.Snapshot, claims custod
 	return roles, nil
 }
 
-// doubtfulEdit returns the first change that someone else made to the records of an unclaimed environment. They could
-// have written approvals and rules of their own there.
+// doubtfulEdit returns the first change that someone else made to the records of an environment before the server
+// claimed it. They could have written approvals or approval settings of their own there.
 func (s *Client) doubtfulEdit(ctx context.Context, snap *ledger.Snapshot, claims custody.Claims, env string) (edit central.Edit, found bool, _ error) {
 	if claims.In(env) != custody.None || snap.Tip() == "" {
 		return edit, false, nil

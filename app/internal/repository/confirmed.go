@@ -36,8 +36,8 @@ func confirmation(key []byte, member string, r gate.Record) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// ReadConfirmed returns [gate.Facts.Confirmed] for some approvals and waivers. That is nil where a CI job decides, so that
-// the server's notes say what the job will do.
+// ReadConfirmed returns [gate.Facts.Confirmed] for the candidate approvals and waivers. It is nil where a CI job
+// decides the gate, so that the server's comments agree with what the job will do.
 func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
 	s := a.site
 	confirmOlder := s.wasAccepted
@@ -65,7 +65,8 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 	return func(r gate.Record) bool { return sealed(r) || shown[string(r.Line())] }, nil
 }
 
-// wasAccepted confirms a comment or a review that an earlier release wrote, or a server whose database is lost.
+// wasAccepted confirms an unsealed approval from a comment or a review, such as one from before the server lost its
+// database, if the accepted commit of the ledger already had it.
 func (s *Site) wasAccepted(ctx context.Context, member string, r gate.Record) (bool, error) {
 	accepted, known, err := s.Ledger.AcceptedCommit(ctx)
 	if err != nil || !known {
@@ -74,8 +75,8 @@ func (s *Site) wasAccepted(ctx context.Context, member string, r gate.Record) (b
 	return s.hadLine(ctx, accepted, member, r)
 }
 
-// olderOnForge is wasAccepted under the server's rules. It confirms only what a pull request still shows.
-// A review does not name its plan, so it confirms no line that was added since the first rule.
+// olderOnForge is wasAccepted under central rules. It confirms only what the pull request still shows. A review does
+// not name its plan, so it confirms no line that was added after the first central rule took effect.
 func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
 	if !ofPull || s.Forge == nil || s.server.Scans == nil {
@@ -111,7 +112,7 @@ func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) 
 	return s.hadLine(ctx, scan.Accepted, member, r)
 }
 
-// hadLine reports whether a commit of the ledger has a gate's line.
+// hadLine reports whether a commit of the ledger already had a line of a gate file.
 func (s *Site) hadLine(ctx context.Context, commit, member string, r gate.Record) (bool, error) {
 	if commit == "" || lacks(ctx, s, commit+"^{commit}") {
 		return false, nil

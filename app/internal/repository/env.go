@@ -17,12 +17,12 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// AppliedByHand returns someone else's record of the last apply, if the server does not believe it.
+// AppliedByHand returns another writer's record of the last apply, if the server ignores that record.
 func AppliedByHand(snap *ledger.Snapshot, prefix, name string) ([]byte, error) {
 	return snap.Disbelieved(record.GreenApplyPath(prefix, name))
 }
 
-// ReadEnv returns the records of an environment's roots. prefix is that of a project in the ledger.
+// ReadEnv returns the records of an environment's roots. prefix is the workspace project's directory on the ledger.
 func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	env, err := ReadDeployed(snap, prefix, name)
 	attempt, attemptErr := read(snap, record.AttemptPath(prefix, name), record.ParseAttempt)
@@ -38,8 +38,8 @@ func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) 
 	return env, nil
 }
 
-// ReadHolds is ReadEnv with the holds only, so that a freeze works while another record is invalid.
-// A workspace member also gets a freeze of the whole environment from before it was added.
+// ReadHolds is ReadEnv with only the holds, so that a freeze works while another record is invalid. A workspace project
+// also inherits a freeze of the whole environment from before it was added.
 func ReadHolds(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	holds, err := read(snap, record.HoldsPath(prefix, name), record.ParseHolds)
 	env := rootstate.Env{Name: name, Holds: *cmp.Or(holds, &record.Holds{Env: name})}
@@ -138,8 +138,8 @@ func encodeEnv(prefix string, env rootstate.Env) map[string][]byte {
 	return files
 }
 
-// voided returns what the files of an environment's last apply and attempt become if an edit removes those.
-// The ledger never deletes a file.
+// voided returns the contents that mark an environment's last apply and attempt as removed, because the ledger never
+// deletes a file.
 func voided(prefix string, env rootstate.Env) map[string][]byte {
 	files := map[string][]byte{}
 	if env.Applied != nil {

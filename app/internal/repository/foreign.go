@@ -9,17 +9,17 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
-// Scans stores the scan of one repository's ledger outside of that ledger.
+// Scans stores how far one repository's ledger has been checked for edits by others. It must not be on that ledger.
 type Scans interface {
-	// Load returns nil until the server has first enforced a rule in the repository.
+	// Load returns nil until the server has first enforced a central rule in the repository.
 	Load(ctx context.Context) (*central.Scan, error)
 	// Start trusts the ledger up to a commit, unless it has been started.
 	Start(ctx context.Context, tip string) error
 	Save(ctx context.Context, scan central.Scan) error
 }
 
-// ScanLedger looks through the commits up to a snapshot for edits that the server did not make. It trusts those
-// from before the repository's first enforced rule, and reads nothing without such a rule.
+// ScanLedger looks through the commits up to a snapshot for edits that the server did not make. It trusts those from
+// before the repository's first enforced central rule, and reads nothing without one.
 func ScanLedger(ctx context.Context, s *Client, snap *ledger.Snapshot) (central.Scan, error) {
 	if len(Central(s).Enforced()) == 0 {
 		return central.Scan{}, nil

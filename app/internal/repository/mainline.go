@@ -21,23 +21,25 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Mainline reads the commits that a branch has gone through; see lineage.Mainline. Whatever puts merges
-// or applies in order must use it instead of git's first parents.
+// Mainline reads the commits that a branch has pointed to, which after a fast-forward may not be git's first parents;
+// see lineage.Mainline. Code that orders merges or applies must use it.
 type Mainline struct {
 	client *Client
 	// snap is nil for the client's snapshot, which is then read only if the history has a merge commit.
 	snap *ledger.Snapshot
-	// The records of each environment in each project count, and tips as if they had one.
+	// The records of envs in the workspace projects members show where the branch has been. So do tips, which have no
+	// record yet.
 	envs, members, tips []string
 }
 
-// MainlineOf returns the mainline by the records of an environment in some projects. snap may be nil.
+// MainlineOf returns the mainline according to an environment's records in the given workspace projects. snap may be
+// nil.
 func MainlineOf(client *Client, snap *ledger.Snapshot, env string, members ...string) Mainline {
 	return Mainline{client: client, snap: snap, envs: []string{env}, members: members}
 }
 
-// BranchMainline returns the mainline by the records of all environments of a branch, for green tags,
-// which they share. It uses the ledger as it was last fetched.
+// BranchMainline returns the mainline according to the records of all environments of a branch. Green tags use it,
+// because the environments share them. It reads the ledger as last fetched.
 func BranchMainline(ctx context.Context, client *Client, branch, tip string) (Mainline, error) {
 	if client.Ledger == nil {
 		return Mainline{client: client}, nil
@@ -91,7 +93,8 @@ func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commi
 	return m.correct(ctx, line, w)
 }
 
-// Recent is [Mainline.Walk] for [SearchDepth] commits, but it may end where all the rest are from before a time.
+// Recent is [Mainline.Walk] for [SearchDepth] commits, but may stop early once all further commits are older than
+// since.
 func (m Mainline) Recent(ctx context.Context, tip string, since time.Time) ([]git.Commit, error) {
 	w := git.Walk{Max: SearchDepth}
 	line, err := m.client.Clone.FirstParents(ctx, tip, w)
@@ -104,7 +107,7 @@ func (m Mainline) Recent(ctx context.Context, tip string, since time.Time) ([]gi
 	return m.correct(ctx, line, w)
 }
 
-// correct returns some first parents, or the mainline for w if it turns away from them.
+// correct returns line, a list of first parents, or the mainline for w if that differs.
 func (m Mainline) correct(ctx context.Context, line []git.Commit, w git.Walk) ([]git.Commit, error) {
 	if len(m.envs) == 0 || mergesIn(line) == 0 {
 		return line, nil
@@ -148,7 +151,7 @@ func (m Mainline) Missing(ctx context.Context, tip string, envs ...rootstate.Env
 	return missing, nil
 }
 
-// Unclaimed returns the commits right below a merge that the ledger names only as its parts, or not at all.
+// Unclaimed returns the commits right below a merge that have no record, or only one as part of that merge.
 func (m Mainline) Unclaimed(ctx context.Context, merge git.Commit) ([]git.Commit, error) {
 	m, err := m.withSnapshot(ctx)
 	if err != nil {
@@ -184,7 +187,7 @@ func (r route) parentOf(run int) string {
 	return r.below
 }
 
-// knownRoutes saves listing the records and reading the history for each of a job's many walks.
+// knownRoutes caches routes, because one job walks the same history many times.
 var knownRoutes, _ = lru.New[string, route](128)
 
 func cachedRoute(key string, find func() (route, error)) (route, error) {
@@ -198,8 +201,9 @@ func cachedRoute(key string, find func() (route, error)) (route, error) {
 	return found, err
 }
 
-// route returns the way down from the top of some first parents. It reads the whole history and all
-// records only if their merges bring in a marked commit, because nothing else can turn the mainline.
+// route returns the mainline from the top of line, a list of first parents. It reads the whole history and all records
+// only if one of their merges brings in a commit that the ledger names, because otherwise the mainline is the first
+// parents.
 func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (route, error) {
 	m, err := m.withSnapshot(ctx)
 	if err != nil {
@@ -220,7 +224,8 @@ func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (ro
 // than that costs more than listing the records.
 const manyMerges = 256
 
-// mayTurn reports whether the merges of some first parents bring in stop or a marked commit.
+// mayTurn reports whether the mainline may leave line, a list of first parents: one of its merges brings in stop, or a
+// commit that the ledger names.
 func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (bool, error) {
 	if mergesIn(line) < manyMerges {
 		merged, err := m.client.Clone.Merged(ctx, line)
@@ -249,7 +254,7 @@ func (m Mainline) bringsMarked(ctx context.Context, line []git.Commit, stop stri
 	return slices.ContainsFunc(merged, func(commit string) bool { return elsewhere[commit] != 0 }), err
 }
 
-// mergesIn counts up to manyMerges.
+// mergesIn counts the merge commits in a line, up to manyMerges.
 func mergesIn(line []git.Commit) (n int) {
 	for i := 0; i < len(line) && n < manyMerges; i++ {
 		if len(line[i].Parents) > 1 {
@@ -339,7 +344,7 @@ func (m Mainline) marks() (map[string]lineage.Mark, error) {
 	return marks, nil
 }
 
-// recordsOf returns the valid merge records of a commit. Whatever needs an invalid one reports it.
+// recordsOf returns the valid merge records of a commit. Invalid ones are reported by the code that needs them.
 func (m Mainline) recordsOf(commit string) (all []record.Merge) {
 	for _, member := range m.members {
 		for _, env := range m.envs {

@@ -9,13 +9,13 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithoutOwners is for a gate that a plan passes in addition to the one that asks its owners.
+// WithoutOwners turns off the check of owners, for an additional gate of a plan whose owners are asked at another.
 func WithoutOwners(a *Approvers) { a.noOwners = true }
 
 // SetPlanned names the commit that a gate's plan was made from, if it may have other roots than the base branch.
 func SetPlanned(a *Approvers, commit func() (string, error)) { a.planned = commit }
 
-// OwnerRules returns the rules of a gate. asked is false after WithoutOwners.
+// OwnerRules returns the owner rules and policies of a gate. asked is false after WithoutOwners.
 func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, member string) (_ []project.Rule, asked bool, _ error) {
 	if a.noOwners {
 		return nil, false, nil
@@ -48,8 +48,8 @@ func ReadOwners(ctx context.Context, a *Approvers, r gate.Record, needs []gate.N
 	return nil
 }
 
-// CheckAct is CheckApprover for an approval or a waiver that is about to be written. It also accepts the
-// people whom a rule names. needs are those of the plan's objections, or nil if they are not known.
+// CheckAct is CheckApprover for an approval or a waiver that is about to be written. It also accepts the users that an
+// owner rule or a policy names. needs are those of the plan's objections, or nil if they are not known.
 func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
 	refusal, err := CheckApprover(ctx, a, act.By)
 	if rule := a.rules.Review; rule != nil && act.Waives == "" && rule.MayReview(act.By, refusal.Code) {
@@ -85,7 +85,7 @@ func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approva
 	return rules.Check(act.By), nil
 }
 
-// IsRuleChange reports whether a finding is that of a change to a rule.
+// IsRuleChange reports whether a finding is about a change to an owner rule or a policy, and not a denial.
 func IsRuleChange(finding string, needs []gate.Need) bool {
 	return finding != "" && slices.ContainsFunc(needs, func(n gate.Need) bool { return n.Finding == finding && !n.Denied })
 }

@@ -68,7 +68,8 @@ func readLinked(ctx context.Context, clone *git.Clone, commit, name string) ([]b
 	return data, found, err
 }
 
-// contentOf leaves a link that cannot be used for WritePolicy to report, so that a pull request can repair it.
+// contentOf returns project.Check.Content. It accepts an unusable link, which WritePolicy reports, so that a pull
+// request can repair it.
 func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) {
 	links, err := commitTree(ctx, s.Clone, c.Commit).Links(c.Paths())
 	if _, unusable := errors.AsType[project.Problems](err); err != nil && !unusable {
@@ -122,7 +123,7 @@ type policyWriter struct {
 	links       map[string]string
 }
 
-// whole is a checkout, which only a submodule needs.
+// whole returns the directory for a full checkout, which only a submodule needs.
 func (w policyWriter) whole() string { return w.dir + ".tree" }
 
 func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {

@@ -9,8 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Projects names the projects of a workspace as commit has it, without a
-// checkout: by member, the root as "".
+// Projects returns the names of a commit's workspace projects, without a checkout. That of the top directory is "".
 func (s *Site) Projects(ctx context.Context, commit string, d *project.Declaration) ([]string, error) {
 	projects, err := declare.Projects(d, func(dir string) ([]declare.Entry, error) {
 		found, err := s.Clone.ListTree(ctx, commit, dir)
@@ -27,7 +26,7 @@ func (s *Site) Projects(ctx context.Context, commit string, d *project.Declarati
 	return names, err
 }
 
-// Bound is a trusted declaration and the projects of its commit.
+// Bound is a trusted declaration, together with the workspace projects of its commit.
 type Bound struct {
 	*project.Declaration
 
@@ -39,10 +38,10 @@ func NewBound(d *project.Declaration, members []string) Bound {
 	return Bound{Declaration: d, members: members}
 }
 
-// MembersOf returns the workspace members that are projects. The root project is "".
+// MembersOf returns the names of the workspace projects. That of the top directory is "".
 func MembersOf(b Bound) []string { return b.members }
 
-// Undeclared returns the default without a declaration: only the root project.
+// Undeclared returns the Bound of a repository without a declaration, whose only project is its top directory.
 func Undeclared() Bound {
 	return Bound{Declaration: &project.Declaration{}, members: []string{""}}
 }

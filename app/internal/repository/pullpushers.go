@@ -30,7 +30,8 @@ func (s *Site) withPushers(ctx context.Context, logins []string, change engine.C
 	return logins, err
 }
 
-// addsCode is false for a push that only merges the base branch. It is true if the commits cannot be read any more.
+// addsCode reports whether a push did more than merge the base branch. It is true if the commits cannot be read any
+// more.
 func (s *Site) addsCode(ctx context.Context, push forges.Push, base string) bool {
 	after, err := s.Clone.Commits(ctx, base, push.After)
 	if err != nil {

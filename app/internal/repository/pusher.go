@@ -9,14 +9,14 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// A forge logs a push a moment after it has moved the branch.
+// A forge may log a push shortly after it has moved the branch, so the log is read more than once.
 const (
 	pusherTries = 4
 	pusherPause = time.Second
 )
 
-// Pusher returns the person who pushed a commit to a branch, or the zero Actor if the forge does not say. Anyone who can
-// edit a pipeline can push as a bot, so that names no person either.
+// Pusher returns the user who pushed a commit to a branch, or the zero Actor if the forge does not say. A bot counts as
+// unknown too, because anyone who can edit a pipeline can push as one.
 func Pusher(ctx context.Context, s *Client, branch, commit string) (engine.Actor, error) {
 	if s.Forge == nil {
 		return engine.Actor{}, nil
@@ -59,7 +59,8 @@ func (s *Client) pushOf(ctx context.Context, branch, commit string) (none forges
 	return none, false, nil
 }
 
-// includes is false for a tip that a force push removed before this clone saw it.
+// includes reports whether tip contains commit. It is false for a tip that a force push removed before this clone saw
+// it.
 func (s *Client) includes(ctx context.Context, tip, commit string) (bool, error) {
 	if tip == "" || lacks(ctx, s, tip+"^{commit}") {
 		return false, nil

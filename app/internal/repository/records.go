@@ -13,8 +13,7 @@ func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 	return read(snap, record.BasePath(prefix, env), record.ParseBase)
 }
 
-// AppliedWith returns the record of the apply that included a merge, or nil. That is the first apply
-// that left nothing of it.
+// AppliedWith returns the record of the first apply that finished a merge in all its roots, or nil.
 func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, member, env, merge string) (*record.Apply, error) {
 	prefix := project.LedgerPrefix(member)
 	records, err := ReadEnv(snap, prefix, env)

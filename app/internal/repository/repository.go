@@ -1,5 +1,9 @@
-// Package repository reads one repository: its branches, checkouts, declarations and ledger
-// records, and the people on its forge.
+// Package repository reads one repository: its branches, checkouts, declarations and ledger records, and the users on
+// its forge.
+//
+// The declaration is chant's configuration in the repository, and the ledger is the git branch with chant's records. A
+// prefix is one workspace project's directory on it. A line is a list of a branch's commits, newest first. A stage is
+// one unit of work, such as a plan or an apply. Central rules are set by the server.
 package repository
 
 import (
@@ -26,9 +30,10 @@ type Client struct {
 	Forge forges.Forge
 	// SharedAccount reports that chant uses a person's token, so the author does not identify its comments.
 	SharedAccount bool
-	// Pipeline is the GitLab head pipeline of the open pull request being settled, or 0.
+	// Pipeline is the GitLab head pipeline of the open pull request whose statuses are being posted, or 0.
 	Pipeline int64
-	// Unreachable makes a page that could not fetch read the tags as the clone has them. No decision may set it.
+	// Unreachable is set by a web page that could not fetch, to read the tags as the clone has them. Code that decides
+	// anything must not set it.
 	Unreachable bool
 
 	server    Server

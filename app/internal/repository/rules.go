@@ -18,18 +18,19 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Rules are the policies and owners of one environment and project.
+// Rules are the policies and owner rules of one environment and workspace project.
 type Rules struct {
 	project.Rulebook
 
-	// central are the server's. They are in no set of the Rulebook, so no commit changes or retires them.
+	// central come from the central rules. They are not in the Rulebook, so no commit can change or remove them.
 	central     []project.Rule
 	site        *Client
 	snap        *ledger.Snapshot
 	env, member string
 }
 
-// ReadRules returns the rules of the commit that declared env, and the earlier ones that still hold there.
+// ReadRules returns the policies and owner rules of the commit that declared env, and the earlier ones that are still
+// in force there.
 func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
 	r := Rules{site: s, snap: snap, env: env.Name, member: member, central: Central(s).In(env.Name).Rules()}
 	if env.DeclaredAt == "" {
@@ -43,23 +44,25 @@ func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env projec
 	return r, err
 }
 
-// For is [project.Rulebook.For] with the server's rules.
+// For is [project.Rulebook.For] with the central rules added.
 func (r Rules) For(planned project.RuleSet) []project.Rule {
 	return slices.Concat(r.Rulebook.For(planned), r.central)
 }
 
-// Owners is [project.Rulebook.Owners] with the server's rules.
+// Owners is [project.Rulebook.Owners] with the central rules added.
 func (r Rules) Owners() []string {
 	return lists.Union(r.Rulebook.Owners(), project.Rulebook{{Rules: r.central}}.Owners())
 }
 
-// Key is [project.Rulebook.Key] with the server's policies. Its owners are read at each gate, so they need no new plan.
+// Key is [project.Rulebook.Key] with the central rules' policies added. Their owners are read at each gate, so changing
+// those needs no new plan.
 func (r Rules) Key() string {
 	policies := slices.DeleteFunc(slices.Clone(r.central), func(rule project.Rule) bool { return !rule.IsPolicy() })
 	return r.Rulebook.Key() + project.Rulebook{{Rules: policies}}.Key()
 }
 
-// HeldDeclarations returns the earlier declarations whose rules still hold at the commit that declared env.
+// HeldDeclarations returns the earlier declarations whose approval settings are still in force at the commit that
+// declared env.
 func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (held []*project.Declaration, _ error) {
 	if env.DeclaredAt == "" {
 		return nil, nil
@@ -90,8 +93,9 @@ func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, 
 	return all, nil
 }
 
-// held returns the newest recorded commit, and those that its record names. Without records, it is the last applied one.
-// Until a rewrite is recorded, they are those that held before it.
+// held returns the commits whose approval settings may still be in force: the newest recorded one, and those that its
+// record names. Without records, it is the last applied commit. After a force push, they are those from before it until
+// it is recorded.
 func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ error) {
 	prefix, snap := project.LedgerPrefix(r.member), r.snap
 	states, _ := ReadStates(snap, prefix, r.env) // an apply reports an invalid record
@@ -125,7 +129,7 @@ func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ er
 	return fallback, err
 }
 
-// at reads a commit's rules. An invalid declaration has none, so the earlier ones hold.
+// at reads a commit's RuleSet. That of an invalid declaration is empty, so the earlier ones stay in force.
 func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 	d, err := r.site.Declaration(ctx, commit)
 	switch {
@@ -153,7 +157,7 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 	return set, err
 }
 
-// declared returns what a commit's declaration says about its rules.
+// declared returns the part of a commit's RuleSet that comes from its declaration.
 func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
 	set := project.RuleSet{Commit: commit, EnvName: r.env}
 	for _, e := range d.Envs(r.env) {
@@ -173,10 +177,10 @@ func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
 	return set
 }
 
-// ByRoot reports whether the rules depend on which roots a planned commit has.
+// ByRoot reports whether an owner rule or policy depends on which roots a planned commit has.
 func (r Rules) ByRoot() bool { return slices.ContainsFunc(r.Rulebook, project.RuleSet.ByRoot) }
 
-// Planned returns the rules and roots of a commit, to compare with these. "" is the one that declared them.
+// Planned returns the RuleSet of a commit with its roots, to compare with r. "" means the commit that declared r.
 func (r Rules) Planned(ctx context.Context, commit string) (set project.RuleSet, err error) {
 	if len(r.Rulebook) == 0 {
 		return set, nil
@@ -190,10 +194,11 @@ func (r Rules) Planned(ctx context.Context, commit string) (set project.RuleSet,
 	return set, err
 }
 
-// knownMembers is by commit and project. Finding them takes a checkout, and every decision of a gate needs them.
+// knownMembers caches the locations of roots by commit and workspace project. Finding them takes a checkout, and every
+// gate decision needs them.
 var knownMembers, _ = lru.New[[2]string, map[string]project.Location](256)
 
-// members returns none for a commit whose project is invalid.
+// members returns the locations of a commit's roots and commands, or none if its project is invalid.
 func (r Rules) members(ctx context.Context, commit string) (map[string]project.Location, error) {
 	if found, known := knownMembers.Get([2]string{commit, r.member}); known {
 		return found, nil

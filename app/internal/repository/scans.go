@@ -12,10 +12,11 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/tfscan"
 )
 
-// build identifies this program, or is empty. It is read at the start, before an upgrade can replace the file.
+// build identifies this program's binary, or is empty. It is read at startup, before an upgrade can replace the file.
 var build = identifyBuild()
 
-// identifyBuild uses the file too, because builds with uncommitted changes have one version.
+// identifyBuild looks at the binary's file as well as its version, because builds with uncommitted changes share a
+// version.
 func identifyBuild() string {
 	program, _ := os.Executable()
 	file, err := os.Stat(program)
@@ -26,7 +27,7 @@ func identifyBuild() string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, info, program, file.Size(), file.ModTime().UnixNano())))
 }
 
-// scanFile is the cache of scans in a git directory.
+// scanFile is the cache of parsed Terraform code in a git directory.
 type scanFile struct {
 	name  string
 	cache *tfscan.Cache
@@ -46,8 +47,8 @@ func (s *Site) readScans() scanFile {
 	return scanFile{name, tfscan.NewCache(build, data), &sync.Mutex{}}
 }
 
-// SaveScans stores the scans of a checkout for later ones, in the background. A failure, or two writers
-// at once, can only cause misses.
+// SaveScans stores a checkout's parsed Terraform code for later checkouts, in the background. A failure, or two writers
+// at once, can only cause cache misses.
 func SaveScans(c *Checkout) {
 	if f := c.scans; f.cache != nil {
 		f.saving.Lock()

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// addLowerAuthors adds who wrote the lower layers of a stack. The plan of a layer includes them,
-// so their authors would otherwise approve their own changes there. commits are those that were planned.
+// addLowerAuthors adds the authors of the pull requests below this one in a stack. Its plan includes their changes,
+// which they could otherwise approve here. commits are those that were planned.
 func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit, base string) error {
 	stacks, ok := s.Forge.(forges.Stacks)
 	if !ok || change.Layer < 2 {

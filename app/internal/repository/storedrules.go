@@ -18,12 +18,13 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// storedRules is a copy of a commit's rules on the ledger. They hold even if a force push removes the commit.
+// storedRules is the ledger's copy of a commit's approval settings, so that they stay in force even if a force push
+// removes the commit.
 type storedRules struct {
 	Version int `json:"version"`
 	// Files are the declaration and the files that it names, as plain text so that they can be redacted.
 	Files map[string]string `json:"files"`
-	// Policies has the hashes of each policy's files, by rule.
+	// Policies has the hashes of each policy's files, by the policy's name.
 	Policies map[string]string     `json:"policies,omitempty"`
 	Members  map[string]storedRoot `json:"members,omitempty"`
 }
@@ -34,7 +35,7 @@ type storedRoot struct {
 	Roots string `json:"roots,omitempty"`
 }
 
-// rulesInForce names the stored rules that hold after an environment's newest recorded merge.
+// rulesInForce names the storedRules that are in force after an environment's newest recorded merge.
 type rulesInForce struct {
 	Version int      `json:"version"`
 	Commits []string `json:"commits"`
@@ -67,8 +68,8 @@ func knownVersion(v int) error {
 	return nil
 }
 
-// RulesInForce returns the commits whose stored rules held after the newest recorded merge. Ledgers of
-// earlier releases have none.
+// RulesInForce returns the commits whose stored approval settings were in force after the newest recorded merge. An old
+// ledger may list none.
 func RulesInForce(snap *ledger.Snapshot, prefix, env string) ([]string, error) {
 	file := rulesInForcePath(prefix, env)
 	f, err := read(snap, file, parseRulesInForce)
@@ -81,8 +82,8 @@ func RulesInForce(snap *ledger.Snapshot, prefix, env string) ([]string, error) {
 	return f.Commits, nil
 }
 
-// Store returns the ledger files that copy the rules of a branch's tip, and the earlier ones that still hold.
-// It returns none if the ledger has the same rules.
+// Store returns the ledger files that copy the approval settings of a branch's tip, and the earlier ones that are still
+// in force. It returns none if the ledger already has them.
 func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (files []ledger.File, _ error) {
 	prefix := project.LedgerPrefix(r.member)
 	before, err := RulesInForce(r.snap, prefix, r.env)
@@ -108,8 +109,8 @@ func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (f
 	return append(files, ledger.File{Path: rulesInForcePath(prefix, r.env), Content: append(data, '\n')}), err
 }
 
-// copyOnce returns the commit that a set is stored under, if it has rules, and its file if that is new.
-// With reuse, that may be another commit with equal rules.
+// copyOnce returns the commit that a set is stored under, unless it is empty, and its file if that is new. With reuse,
+// that may be another commit with an equal set.
 func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []string, reuse bool) (commit []string, file []ledger.File, _ error) {
 	prefix := project.LedgerPrefix(r.member)
 	own := storedRulesPath(prefix, r.env, set.Commit)
@@ -155,8 +156,8 @@ func lacks(ctx context.Context, s *Client, commit string) bool {
 	return errors.Is(err, git.ErrUnknownRevision) && !s.Clone.Shallow()
 }
 
-// stored returns the rules of a commit that the clone lacks. Without a valid copy, they are one rule
-// that nobody can meet, so that only an administrator's waiver ends them.
+// stored returns the RuleSet of a commit that the clone lacks. Without a valid copy, it has one owner rule that nobody
+// can meet, so that only an administrator's waiver ends it.
 func (r Rules) stored(commit string) (project.RuleSet, error) {
 	data, _, err := r.snap.Read(storedRulesPath(project.LedgerPrefix(r.member), r.env, commit))
 	if err != nil {

@@ -15,16 +15,17 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// straight says that no merge among all first parents of a commit brings in one that a version of the ledger marks.
+// straight records that, for one version of the ledger, a commit's mainline is simply its first parents: none of their
+// merges brings in a commit that the ledger names.
 type straight struct {
-	// newest are that commit and the next few. What holds for it holds for them.
+	// newest are that commit and its next few first parents, for which the same holds.
 	newest []string
 	ledger ledger.Version
 }
 
 const straightNewest = 64
 
-// knownStraight has the last such fact about each history, so that only what is new since must be read.
+// knownStraight caches the latest straight for each history, so that only newer commits and records must be read.
 var knownStraight, _ = lru.New[string, straight](512)
 
 // isStraight reports whether the mainline of a commit is all its first parents.
@@ -49,7 +50,8 @@ func (m Mainline) isStraight(ctx context.Context, tip string) (bool, error) {
 	return true, nil
 }
 
-// staysStraight reports whether an earlier fact extends to a line and to this ledger. In doubt it does not.
+// staysStraight reports whether a cached straight also holds for a newer line and the current ledger. In doubt it
+// returns false.
 func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known straight) bool {
 	newer := slices.IndexFunc(line, func(c git.Commit) bool { return slices.Contains(known.newest, c.SHA) })
 	if newer < 0 {
@@ -66,7 +68,7 @@ func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known st
 	return len(marked) < manyMerges && !slices.ContainsFunc(marked, isElsewhere)
 }
 
-// markedBy returns the commits that some files of the ledger may mark, and those that are deployed.
+// markedBy returns the commits that the given ledger files may name, and those that are deployed.
 func (m Mainline) markedBy(files []string) (commits []string) {
 	for _, member := range m.members {
 		prefix := project.LedgerPrefix(member)

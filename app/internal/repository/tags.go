@@ -22,7 +22,7 @@ func TagsOf(ctx context.Context, s *Site, commits ...string) ([]green.Tag, error
 	return greenTags(s.Clone.Tags(ctx, names...))
 }
 
-// TagsUntil returns the tags of a line's newest commits. It reads further down until they are enough.
+// TagsUntil returns the tags of a line's newest commits. It reads more commits until enough returns true.
 func TagsUntil(ctx context.Context, s *Site, line []git.Commit, enough func(commits []string, tags []green.Tag) bool) ([]green.Tag, error) {
 	for n := 8; ; n *= 8 {
 		commits := SHAs(line[:min(n, len(line))])
@@ -41,7 +41,7 @@ func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, er
 	return last, err
 }
 
-// CountOne tells whether one commit is green on a line.
+// CountOne reads the tags of one commit, to tell whether it is green on a line.
 func CountOne(ctx context.Context, s *Site, line []git.Commit, commit string) (green.Counting, error) {
 	tags, err := TagsOf(ctx, s, commit)
 	return green.Count(tags, SHAs(line[:IndexOf(line, commit)+1])), err

@@ -46,8 +46,8 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 	return file, err
 }
 
-// decide decides a gate as of the apply. A later request for approval does not void what the apply
-// had already used, so only revocations do.
+// decide decides a gate as it was at the time of the apply. It ignores later pending records, which do not void an
+// approval that was already used. Revocations still do.
 func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate.Verdict, error) {
 	file, err := t.gateFile(q.Op)
 	approvals := file.approvals[q.Digest.Hex()]
@@ -85,7 +85,7 @@ func (t *tracer) untilApply(approvals, revocations []gate.Record) []gate.Record 
 	})
 }
 
-// relatedLines returns those at the gates of the applied commits and their pull requests.
+// relatedLines returns the lines of the gate files of the applied commits and their pull requests.
 func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 	for _, commit := range t.applied() {
 		ops := []string{project.OpGreen(commit, t.member)}
@@ -103,7 +103,7 @@ func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 	return lines, nil
 }
 
-// asksOwners reports whether a gate may have had needs. Those of components and releases have none.
+// asksOwners reports whether a gate may have required owners or waivers. Those of components and releases do not.
 func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
 	if !project.OfChange(q.Op) {
 		return applygates.KindOf(q.Gate, "") == applygates.Owners
@@ -112,7 +112,8 @@ func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
 	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || guards.HaveObjections(t.snap, t.prefix, file.all))
 }
 
-// rulesAt returns no rules for a plan that was not stored, because it seemed to show a secret.
+// rulesAt returns the owner rules and policies to check at a gate. It returns none for a plan that was not stored,
+// because it seemed to show a secret.
 func (t *tracer) rulesAt(q gate.Query) []project.Rule {
 	if guards.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: q.Op, Gate: q.Gate, Environment: q.Env, PlanDigest: q.Digest}) == nil {
 		return nil
@@ -120,7 +121,7 @@ func (t *tracer) rulesAt(q gate.Query) []project.Rule {
 	return t.rules
 }
 
-// count lists the approvals that opened a gate. A broken signature is a gap even if none is required.
+// count lists the approvals that opened a gate. A broken signature is reported as a gap even if none is required.
 func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	var all []gate.Endorsement
 	for _, r := range v.Counted {
@@ -155,7 +156,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	}
 }
 
-// listWaivedRules lists the administrators who let changes to the rules take effect without an approval.
+// listWaivedRules lists the administrators who let changes to owner rules or policies take effect without an approval.
 func (t *tracer) listWaivedRules(merges []record.Merge) {
 	for _, m := range merges {
 		for _, who := range m.RulesWaivedBy {

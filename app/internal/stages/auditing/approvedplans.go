@@ -22,9 +22,9 @@ import (
 // approvedPlan is a plan that an unfinished run may have relied on.
 type approvedPlan struct {
 	op string
-	// roots are those of the run that it is about.
+	// roots are the run's roots that the plan includes.
 	roots []string
-	// doc is nil at a gate that approves a declaration, or whose plan seemed to show a secret.
+	// doc is nil if the gate approved a component's declaration instead of a plan, or if the plan seemed to show a secret.
 	doc *changeset.Document
 	// invalid is set if the approval did not count. lacks names, by root, a missing owner or waiver.
 	invalid gate.Reason
@@ -72,7 +72,8 @@ func (t *tracer) checkAppliedRoots(roots changelog.Roots, plans []approvedPlan, 
 	return nil
 }
 
-// checkReleasedRoots follows the rule for a finished release: it needs approved merges only if it passed no gate.
+// checkReleasedRoots checks an unfinished release like a finished one: it needs approved merges only if it passed no
+// gate.
 func (t *tracer) checkReleasedRoots(roots changelog.Roots, plans []approvedPlan, merges []record.Merge) error {
 	for _, root := range roots {
 		gated := slices.ContainsFunc(plans, func(p approvedPlan) bool { return slices.Contains(p.roots, root.Root) })
@@ -107,7 +108,7 @@ func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside 
 		}
 	}
 	_, _, ofPull := project.PullOf(root.Op)
-	// An interrupted run also lists the readers that it would have held for a round.
+	// An interrupted run also lists the dependent roots that would have waited for a further approval.
 	mayBeHeld := beside && root.Outcome == record.OutcomeUnknown && len(t.approvals) > 0
 	switch {
 	case approved && len(left) == 0:
@@ -123,7 +124,7 @@ func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside 
 	return cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why)
 }
 
-// without removes the changes that the plan has. If it could not plan the root, a later plan decided.
+// without returns the changes that the plan does not have. If it could not plan the root, a later plan decided those.
 func (p approvedPlan) without(root string, changes []changelog.Resource) []changelog.Resource {
 	if !cover.Shows(p.doc, root) {
 		return nil
@@ -142,7 +143,8 @@ func (p approvedPlan) without(root string, changes []changelog.Resource) []chang
 	})
 }
 
-// permits allows for a retry, which finishes half a replacement or replaces a tainted object.
+// permits reports whether an approved action allows an applied one. A retry may finish half a replacement, or replace a
+// tainted object.
 func permits(approved, applied changeset.Action) bool {
 	switch applied {
 	case changeset.Delete:
@@ -231,7 +233,7 @@ func (t *tracer) plansAtGates(roots changelog.Roots, merges []record.Merge) (pla
 			if err != nil {
 				return nil, err
 			}
-			// The gate of a component comes on top of the approval of a commit.
+			// A component's gate does not replace the approval of a commit. It is needed in addition.
 			if given && (!project.OfChange(g.Op) || applygates.KindOf(g.Gate, t.policy.Env.Gate) != applygates.Component) {
 				plans = append(plans, p)
 			}
@@ -264,7 +266,8 @@ func (t *tracer) gateOps() (ops []opAt, _ error) {
 	return ops, err
 }
 
-// mayHaveUsed reports whether an approval can be one of the run's. All releases share their gate files.
+// mayHaveUsed reports whether the run may have used an approval. It has to be asked because all releases share their
+// gate files.
 func (t *tracer) mayHaveUsed(line gate.Record) bool {
 	if cmp.Or(line.Environment, t.name) != t.name || project.DriftOf(line.Gate) != t.record.Correction {
 		return false
@@ -272,8 +275,8 @@ func (t *tracer) mayHaveUsed(line gate.Record) bool {
 	return t.record.Via != record.ViaRelease || len(t.record.ApprovedBy) == 0 || slices.Contains(t.record.ApprovedBy, line.ResolvedBy)
 }
 
-// timeOf returns when the run decided a gate. Its timestamp is from before its plan, so an approver whom
-// it names may have answered an open request later.
+// timeOf returns when the run decided a gate. The run's own timestamp is from before it planned, so an approver whom it
+// names may have approved later.
 func (t *tracer) timeOf(file gateFile, g record.Gate) string {
 	start := t.record.Timestamp
 	_, _, ofPull := project.PullOf(g.Op)

@@ -1,4 +1,9 @@
-// Package auditing traces applied commits to the approvals that covered them. It reads only the clone.
+// Package auditing traces applied commits to the approvals that covered them, and lists what each apply changed. It
+// reads only the clone, including its copy of the ledger, the git branch with chant's records.
+//
+// A gap is anything that the audit cannot account for, such as an apply without a valid approval. A gate is a point
+// where a run waits for an approval, and its op names the pull request, commit or workflow. A member is one root or
+// step in a plan.
 package auditing
 
 import (
@@ -51,7 +56,7 @@ type Apply struct {
 	Members []string `json:"members,omitempty"`
 	// Changed is nil if the ledger does not say.
 	Changed changelog.Roots `json:"changed,omitzero"`
-	// Central are the rules of the server that the apply recorded.
+	// Central are the central rules that the apply recorded.
 	Central []project.CentralRule `json:"central,omitempty"`
 }
 
@@ -61,16 +66,16 @@ type Approval struct {
 	Gate     string        `json:"gate"`
 	Digest   digest.Digest `json:"digest"`
 	Approver string        `json:"approver"`
-	// Key is the fingerprint of a verified signature, and Listed says that the approver's
-	// ownership of it was checked too.
+	// Key is the fingerprint of the key that validly signed it. Listed reports that the key is also known to be the
+	// approver's.
 	Key    string `json:"key,omitempty"`
 	Listed bool   `json:"listed,omitempty"`
-	// Rule names the rule that asked for this person, and Waived what they waived instead of approving.
+	// Rule names the owner rule or policy that asked for this user. Waived is what they waived, if this is a waiver.
 	Rule   string `json:"rule,omitempty"`
 	Waived string `json:"waived,omitempty"`
 	// Hotfix is the reason for an approval ahead of the earlier environments.
 	Hotfix string `json:"hotfix,omitempty"`
-	// Assumed reports that the rule asks for a team or an administrator, which the audit cannot check.
+	// Assumed reports that a team or an administrator was required, which the audit cannot check without the forge.
 	Assumed bool `json:"assumed,omitempty"`
 }
 
@@ -109,7 +114,7 @@ func Run(ctx context.Context, site *repository.Site, current *project.Declaratio
 		if err := e.readRuns(); err != nil {
 			return err
 		}
-		// checkUnfinished gets the changes that applies and repairs have not taken.
+		// checkUnfinished comes after the applies and repairs, because it reports the changes that they do not account for.
 		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx), e.checkUnfinished(ctx), e.checkDeployments(ctx))
 	})
 	if err != nil {
@@ -283,7 +288,8 @@ func (e *environment) audit(ctx context.Context) error {
 	return nil
 }
 
-// listShards returns the paths of the records beside one, in all its sibling directories.
+// listShards returns the paths of all records of the same kind and environment as one. They are spread over sibling
+// directories.
 func (e *environment) listShards(one string) (paths []string, err error) {
 	root := repository.ShardsOf(one) + "/"
 	if e.only != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Filter selects changes. An empty field selects all, except Member, where it is the root project.
+// Filter selects changes. An empty field selects all, except Member, where "" is the workspace project in the top
+// directory.
 type Filter struct {
 	Env, Member, Root string
 	// Address also selects the instances of a resource, and the contents of a module.
@@ -108,7 +109,7 @@ func (e *environment) readChanges() (runs []record.Changes, _ error) {
 	return runs, err
 }
 
-// readNames reads the merge records only if a root is asked for.
+// readNames returns the renames of roots. It reads the merge records only if root is not empty.
 func (e *environment) readNames(root string) (lineage.Names, error) {
 	if root == "" {
 		return lineage.Names{}, nil
@@ -181,7 +182,8 @@ func settle(runs []record.Changes) {
 	}
 }
 
-// resultOf takes a failed or unknown outcome as applied if a retry of the same commit did not plan the change again.
+// resultOf returns the result of a change. A failed or unknown one counts as applied if a retry of the same commit no
+// longer planned it.
 func resultOf(r record.ResourceChange, root record.RootChanges, retry *record.RootChanges) record.Result {
 	result := root.ResultOf(r)
 	if !result.MayHaveApplied() || retry == nil || retry.Outcome == record.OutcomeUnknown ||

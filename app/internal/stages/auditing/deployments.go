@@ -47,7 +47,7 @@ func (r *Report) RequireGates() {
 	}
 }
 
-// readDeployments returns those that started a step, oldest first.
+// readDeployments returns the deployments that started a step, oldest first.
 func (e *environment) readDeployments() (all []record.Deployment, _ error) {
 	paths, err := e.listShards(record.DeploymentPath(e.prefix, e.name, "00", ""))
 	for _, file := range paths {

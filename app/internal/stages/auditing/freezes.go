@@ -15,7 +15,8 @@ type Freeze struct {
 	record.FreezeAct
 }
 
-// listFreezes reads every version of the environment's holds, because each has only the newest acts.
+// listFreezes lists the environment's freezes and unfreezes. It reads every version of the holds file, because each
+// keeps only the newest.
 func (e *environment) listFreezes(ctx context.Context) error {
 	path := record.HoldsPath(e.prefix, e.name)
 	if _, found, err := e.snap.Read(path); err != nil || !found {

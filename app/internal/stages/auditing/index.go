@@ -16,18 +16,18 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Shelf stores the index of one repository. It may lose any part at any time.
+// Shelf stores the Index of one repository, as named parts. It is a cache, and may lose any part at any time.
 type Shelf interface {
-	// Part returns nil for one that is missing.
+	// Part returns a stored part, or nil if it is missing.
 	Part(ctx context.Context, name string) ([]byte, error)
 	// Replace stores some parts, and deletes all others except those to keep.
 	Replace(ctx context.Context, parts map[string][]byte, keep map[string]bool) error
 }
 
-// Index has a ledger's applied changes in parts, so that a page reads only what it shows. It is a copy: no
+// Index is a cache of a ledger's applied changes, split into parts so that a web page reads only what it shows. No
 // decision and no audit uses it. It is not safe for concurrent use.
 type Index struct {
-	// Unstored is why the shelf did not take the index. It can be read all the same.
+	// Unstored is the error from storing the index on the Shelf. The index can still be read.
 	Unstored error
 
 	site    *repository.Site
@@ -42,22 +42,23 @@ type Index struct {
 // indexFormat must change whenever the same records would give other parts.
 const indexFormat = 1
 
-// CatalogName is the only part that is not named by its content. So a replica never reads a mix of two indexes.
+// CatalogName names the only part that is not named by its content. Replacing it switches the whole index, so a replica
+// never reads a mix of two.
 const CatalogName = "catalog"
 
 // catalog lists the parts of an index.
 type catalog struct {
 	Format int            `json:"format"`
 	Ledger ledger.Version `json:"ledger"`
-	// Vouched are the redacted plans that count, under a declaration that needs signatures or not.
+	// Vouched has the redacted plan files that are trusted in place of their originals.
 	Vouched  map[string]bool `json:"vouched,omitempty"`
 	Signed   bool            `json:"signed,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 	Envs     []envIndex      `json:"envs,omitempty"`
 }
 
-// envIndex is that of one environment of one project. The records of its recent commits may still change.
-// The others are closed: if one of them changes, the index is built again.
+// envIndex is the index of one environment of one workspace project. The records of its recent commits may still
+// change. Older commits are closed: if one of their records changes, the index is built again.
 type envIndex struct {
 	Name     string   `json:"name"`
 	Member   string   `json:"member,omitempty"`
@@ -69,11 +70,12 @@ type envIndex struct {
 	// ClosedAt is when the newest closed commit got its first record.
 	ClosedAt string   `json:"closedAt,omitempty"`
 	Closed   []volume `json:"closed,omitempty"` // oldest first
-	// Roots names the summary of each root's closed changes.
+	// Roots has, by root, the name of the part that summarises its closed changes.
 	Roots map[string]string `json:"roots,omitempty"`
 }
 
-// volume names two parts with the changes of some commits: by line, newest first, and by resource, oldest first.
+// volume names the two parts that hold the changes of some commits: one by run and pull request, newest first, and one
+// by resource, oldest first.
 type volume struct {
 	changelog.Extent
 
@@ -123,7 +125,7 @@ func (x *Index) warnings(envs []envIndex) []string {
 
 func (x *Index) needsSignatures() bool { return redacting.NeedsSignature(x.current.Identity) }
 
-// retrying calls read again after it has built the index anew, if a part is lost.
+// retrying calls read. If a part is lost, it builds the index again and repeats the call.
 func (x *Index) retrying(ctx context.Context, read func() error) error {
 	if err := read(); !errors.Is(err, errRebuild) {
 		return err
@@ -134,7 +136,7 @@ func (x *Index) retrying(ctx context.Context, read func() error) error {
 	return read()
 }
 
-// readPart leaves a value as it is if the name is empty.
+// readPart decodes the named part into value. It does nothing if name is empty.
 func readPart[T any](ctx context.Context, x *Index, name string, value *T) (err error) {
 	if name == "" {
 		return nil
@@ -175,5 +177,5 @@ func (x *Index) store(ctx context.Context) {
 	x.Unstored = x.shelf.Replace(ctx, parts, keep)
 }
 
-// volumes are oldest first.
+// volumes returns the environment's volumes, oldest first.
 func (env envIndex) volumes() []volume { return append(slices.Clip(env.Closed), env.Latest) }

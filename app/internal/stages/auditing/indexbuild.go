@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// recentCommits stay open. Once there are twice as many, the older ones are closed.
+	// recentCommits is how many commits stay open to changes. Once there are twice as many, the older ones are closed.
 	recentCommits = 16
 	// A closed volume takes no more commits once it has this many lines or changes.
 	volumeLines   = 128
@@ -79,7 +79,7 @@ func inOrder(commits []string, starts map[string]string) []string {
 	return commits
 }
 
-// contents are those of a volume. Both lists are oldest first.
+// contents are the changes in a volume. Both lists are oldest first.
 type contents struct {
 	lines   []changelog.Line
 	changes []Change
@@ -103,7 +103,7 @@ func (x *Index) makeVolume(c contents) volume {
 	return volume{Extent: changelog.ExtentOf(lines), Lines: makePart(x, lines), Changes: makePart(x, c.changes)}
 }
 
-// contentsByCommit names the root of each change as it is called now.
+// contentsByCommit groups changes by commit, with each root under its current name.
 func contentsByCommit(log changelog.Env) map[string]contents {
 	all := map[string]contents{}
 	add := func(commit string, more contents) {
@@ -136,7 +136,7 @@ func startedChanges(member, root string, run record.Changes, planned []record.Re
 	return started
 }
 
-// fill gives an environment the changes of all its commits that are not closed, which are oldest first.
+// fill adds to an environment's index the changes of its open commits, which are oldest first.
 func (x *Index) fill(ctx context.Context, env *envIndex, log changelog.Env, open []string) error {
 	byCommit := contentsByCommit(log)
 	if len(open) >= 2*recentCommits {
@@ -198,7 +198,7 @@ func (x *Index) reopenLast(ctx context.Context, env *envIndex) (c contents, _ er
 	return c, err
 }
 
-// auditor returns one that trusts the redactions that were checked when the index was built.
+// auditor returns an auditor that trusts the redactions that were checked when the index was built.
 func (x *Index) auditor() *auditor {
 	return &auditor{site: x.site, snap: x.snap.Vouching(x.catalog.Vouched), current: x.current}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// extend reads the records that have changed since the stored index. In any doubt it returns errRebuild.
+// extend updates the stored index with the records that have changed since. In any doubt it returns errRebuild.
 func (x *Index) extend(ctx context.Context) error {
 	version := x.snap.Version()
 	if x.catalog.Format != indexFormat || x.catalog.Signed != x.needsSignatures() {
@@ -46,7 +46,8 @@ func (x *Index) extend(ctx context.Context) error {
 	return nil
 }
 
-// sameHistory also accepts an index that another replica has taken further.
+// sameHistory reports whether the stored index is of this ledger's history. It also accepts one that another replica
+// has taken further.
 func (x *Index) sameHistory(ctx context.Context) bool {
 	descends := func(a, b string) bool {
 		yes, err := x.site.Clone.IsAncestor(ctx, a, b)
@@ -93,7 +94,8 @@ func (x *Index) extendEnv(ctx context.Context, e *environment, env *envIndex, fi
 	return x.fill(ctx, env, log, inOrder(open, starts))
 }
 
-// hasOwnApply is false for the apply of an earlier release, which stored only the newest.
+// hasOwnApply reports whether a commit has its own apply record. An old ledger may have only the record of the newest
+// apply.
 func (e *environment) hasOwnApply(commit string) bool {
 	_, found, _ := e.snap.Read(record.AppliesPath(e.prefix, e.name, commit)) // readLog reports an error
 	return found

@@ -19,7 +19,8 @@ type Log struct {
 	Warnings []string
 }
 
-// Log returns at least the newest n lines on some days, of one environment in every project, or of all if env is "".
+// Log returns at least the newest n lines of a period, for one environment in every workspace project, or for all if
+// env is "".
 func (x *Index) Log(ctx context.Context, env string, days changelog.Days, n int) (log Log, _ error) {
 	err := x.retrying(ctx, func() (err error) {
 		log, err = x.readLines(ctx, env, days, n)

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// inferChanges reads the changes of applies by earlier versions, which recorded only their last plan.
+// inferChanges derives the changes of old applies that have no record of them, from their last plan.
 func (e *environment) inferChanges(ctx context.Context, recorded []record.Changes) (runs []record.Changes, _ error) {
 	applies, err := e.unlisted(recorded)
 	if err != nil || len(applies) == 0 {

@@ -112,7 +112,7 @@ func gateOf(line gate.Record) record.Gate {
 	return record.Gate{Op: line.Op, Gate: line.Gate, Digest: line.PlanDigest, Sources: line.Sources, Approver: line.ResolvedBy}
 }
 
-// quorumOf returns some votes without the rules of roots.
+// quorumOf returns a Quorum with the votes, and without the review rules of roots.
 func (t *tracer) quorumOf(votes rootstate.Votes) rootstate.Quorum {
 	rule := t.policy.Rule(project.OpGreen(t.record.Commit, t.member), t.policy.Env.Gate)
 	return rootstate.Quorum{Votes: votes, Needed: max(1, rule.MinApprovals), ReviewRules: t.policy.ReviewRules, Rules: map[string]*gate.ReviewRule{}}

@@ -20,15 +20,16 @@ type Redaction struct {
 	Reason string   `json:"reason"`
 	At     string   `json:"at"`
 	Files  []string `json:"files"`
-	// Key is the fingerprint of a verified signature, and Listed says that its owner was checked too.
+	// Key is the fingerprint of the key that validly signed it. Listed reports that the key's owner was checked too.
 	Key    string `json:"key,omitempty"`
 	Listed bool   `json:"listed,omitempty"`
 }
 
-// redacted has the plan files that stand for their originals: by any redaction, and by one of a listed signer.
+// redacted has the redacted plan files that are trusted in place of their originals: after any redaction, and after one
+// by a listed signer.
 type redacted struct {
 	all, signed map[string]bool
-	// findings has the ID that each reworded objection was waived under.
+	// findings maps the ID of each objection whose text was redacted to the ID that it was waived under.
 	findings map[string]string
 }
 
@@ -58,8 +59,8 @@ func (a *auditor) readRedactions(ctx context.Context) error {
 	return err
 }
 
-// vouch accepts the plans of a record, unless one was edited afterwards, or its original is still in the
-// history. Then it was replaced by an ordinary push.
+// vouch trusts the plans that a redaction lists. It does not if one was edited afterwards, or if its original is still
+// in the history, which means that an ordinary push replaced it.
 func (a *auditor) vouch(ctx context.Context, r redacting.Record, signed bool) error {
 	if len(r.Plans) == 0 {
 		return nil
@@ -87,7 +88,8 @@ func (a *auditor) vouch(ctx context.Context, r redacting.Record, signed bool) er
 
 func (a *auditor) trustRedactions(id *project.Identity) { a.snap = a.snap.Vouching(a.trusted(id)) }
 
-// trusted returns the redacted plans that count under a rule. Where approvals must be signed, so must redactions.
+// trusted returns the redacted plans that count under an identity block. Where approvals must be signed, so must
+// redactions.
 func (a *auditor) trusted(id *project.Identity) map[string]bool {
 	if redacting.NeedsSignature(id) && redacting.NeedsSignature(a.current.Identity) {
 		return a.redacted.signed

@@ -20,9 +20,9 @@ import (
 type RootQuery struct {
 	Filter
 
-	// Applied is the newest merge that the root is up to date with, or "".
+	// Applied is the newest merge that the root has applied, or "".
 	Applied string
-	// Commits are others at which [Root.Names] must be right.
+	// Commits are further commits for which [Root.Names] must be right.
 	Commits []string
 }
 
@@ -39,7 +39,7 @@ type Root struct {
 	Names  lineage.Names
 }
 
-// Root reads one root. It needs no declaration of it.
+// Root returns what the ledger says about one root, which need not be declared any more.
 func (x *Index) Root(ctx context.Context, q RootQuery) (root Root, _ error) {
 	err := x.retrying(ctx, func() (err error) {
 		root, err = x.readRoot(ctx, q)
@@ -75,7 +75,7 @@ func (x *Index) readRoot(ctx context.Context, q RootQuery) (Root, error) {
 	return root, err
 }
 
-// changesIn returns those of a root, oldest first.
+// changesIn returns a root's changes in some volumes, oldest first.
 func (x *Index) changesIn(ctx context.Context, volumes []volume, root string) (all []Change, _ error) {
 	for _, v := range volumes {
 		var changes []Change
@@ -87,7 +87,7 @@ func (x *Index) changesIn(ctx context.Context, volumes []volume, root string) (a
 	return byTime(all), nil
 }
 
-// addPlans adds what a root's changes do not say. It reads only the records of the query's commits.
+// addPlans adds the resources that only a root's plans show. It reads only the records of the query's commits.
 func (e *environment) addPlans(ctx context.Context, root *Root, q RootQuery) error {
 	log, err := e.readCommits(ctx, lists.Without(append(q.Commits, q.Applied), []string{""}))
 	if err != nil {
@@ -146,7 +146,8 @@ func startOf(r record.Apply, runs []record.Changes) string {
 	return ""
 }
 
-// fits is false for a plan whose changes no run has recorded, and for the empty one of a root that was not planned again.
+// fits reports whether a plan's entries can describe a root's resources. They cannot if there are none, or if they have
+// changes and no run has recorded any.
 func fits(entries []changeset.Entry, ran bool) bool {
 	return len(entries) > 0 && (ran || !slices.ContainsFunc(entries, func(e changeset.Entry) bool { return lineage.Changing(e) && e.Action != changeset.Read }))
 }

@@ -19,7 +19,7 @@ type Rewrite struct {
 	Untraced []string `json:"untraced,omitempty"`
 }
 
-// rewrites are those of one environment in the report, oldest first.
+// rewrites are the report's rewrites of one environment, oldest first.
 type rewrites []Rewrite
 
 // listRewrites adds the environment's rewrites to the report, and returns them.
@@ -46,7 +46,7 @@ func (e *environment) listRewrites() (rewrites, error) {
 	return own, nil
 }
 
-// lose lists an apply that is not on the branch under the next rewrite, and reports whether there was one.
+// lose lists an apply that is no longer on the branch under the next rewrite, and reports whether there is one.
 func (all rewrites) lose(r record.Apply) bool {
 	i := slices.IndexFunc(all, func(rewrite Rewrite) bool { return rewrite.Timestamp >= r.Timestamp })
 	if i >= 0 && !slices.Contains(all[i].Untraced, r.Commit) {

@@ -20,8 +20,8 @@ import (
 
 func isPart(r record.Apply) bool { return len(r.Behind)+len(r.Members) > 0 }
 
-// byRoot reports whether members advanced separately. The mode at the branch's tip decided that, so
-// the records count as well as the declaration.
+// byRoot reports whether roots advanced separately. The setting at the branch's tip decided that, so the records count
+// as well as the applied commit's declaration.
 func (t *tracer) byRoot() bool {
 	r := t.record
 	if r.Correction > 0 || r.Via == record.ViaGate || r.Via == record.ViaRelease {
@@ -48,7 +48,8 @@ func (t *tracer) span(merges []record.Merge) rootstate.Span {
 	return rootstate.Span{Range: t.progress()}.WithMerges(commits, merges)
 }
 
-// progress returns how far partial applies had brought each member. One of an overlapping run may be past the range.
+// progress returns the commit to which partial applies had brought each member. With overlapping runs, that may be
+// newer than the applied range.
 func (t *tracer) progress() rootstate.Range {
 	ahead := maps.Clone(t.ahead)
 	for member, at := range ahead {
@@ -79,7 +80,7 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 	return t.rootsRule(applygates.MembersOf(plan.Doc), merges)
 }
 
-// rootsRule gives each merge that some roots carry its own quorum.
+// rootsRule returns the review rule under which each unapplied merge of the roots needs its own quorum.
 func (t *tracer) rootsRule(roots []string, merges []record.Merge) (_ *gate.ReviewRule, err error) {
 	rule := &gate.ReviewRule{Carried: map[string][]string{}}
 	span := t.span(merges)

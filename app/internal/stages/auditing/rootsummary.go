@@ -14,7 +14,7 @@ const NewestChanges = 200
 type rootSummary struct {
 	Total  int      `json:"total"`
 	Newest []Change `json:"newest"`
-	// Deciding say which resources the root has.
+	// Deciding are the changes that determine which resources the root has.
 	Deciding []Change `json:"deciding"`
 }
 
@@ -42,7 +42,7 @@ func factsOf(changes []Change) (facts []changelog.ResourceChange) {
 	return facts
 }
 
-// newestFirst also adds the remarks, which are not stored.
+// newestFirst reverses a list of changes, and adds their remarks, which are not stored.
 func newestFirst(oldestFirst []Change) (changes []Change) {
 	for _, c := range slices.Backward(oldestFirst) {
 		c.Remark = c.remark()
@@ -51,7 +51,7 @@ func newestFirst(oldestFirst []Change) (changes []Change) {
 	return changes
 }
 
-// lastCommits returns those of the first n runs among some changes.
+// lastCommits returns the commits of the first n runs in a list of changes.
 func lastCommits(changes []Change, n int) (commits []string) {
 	for _, c := range changes {
 		if len(commits) < n && !slices.Contains(commits, c.Commit) {

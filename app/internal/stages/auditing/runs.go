@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// loggedRun is a run's record of its changes. Applies and repairs take their roots from left.
+// loggedRun is a run's record of its changes. left has the roots that no apply or repair has accounted for yet.
 type loggedRun struct {
 	record.Changes
 
@@ -85,7 +85,7 @@ func (e *environment) takeApplied(r record.Apply) (changelog.Roots, error) {
 	return nil, nil
 }
 
-// logsRunsAt reports whether runs recorded their changes at a time. The first release did not.
+// logsRunsAt reports whether runs already recorded their changes at a time. The oldest ledgers have no such records.
 func (e *environment) logsRunsAt(timestamp string) bool {
 	return len(e.runs) > 0 && e.runs[0].Timestamp <= timestamp
 }

@@ -45,7 +45,7 @@ type tracer struct {
 	declaredByRoot bool
 }
 
-// newTracer loads the rules that were in force for an apply.
+// newTracer loads the approval settings that were in force for an apply.
 func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer, err error) {
 	t = &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
 	if d, err := e.site.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
@@ -69,7 +69,7 @@ func (e *environment) trace(ctx context.Context, r record.Apply) error {
 		err = t.check()
 	}
 	roots, rootsErr := e.takeApplied(r)
-	// The first release recorded no failed attempt, so this row may be the only trace of one.
+	// The oldest ledgers do not record failed attempts, so this row may be the only trace of one.
 	if r.Via == record.ViaNothing && len(t.approvals) > 0 && !e.logsRunsAt(r.Timestamp) {
 		roots = nil
 	}
@@ -139,7 +139,7 @@ func (t *tracer) check() error {
 	return t.checkApprovers(all)
 }
 
-// checkApprovers reports each approver whom the record names, and the ledger does not.
+// checkApprovers reports each approver whom the apply's record names, but whose approval the ledger lacks.
 func (t *tracer) checkApprovers(merges []record.Merge) error {
 	for _, who := range t.record.ApprovedBy {
 		if found, err := t.approvedAnywhere(who, merges); err != nil {
@@ -156,8 +156,8 @@ func (t *tracer) opensApply(a Approval) bool {
 	return digest.Same(a.Digest, t.record.Digest) && (a.Op == project.OpGreen(t.record.Commit, t.member) || a.Op == applying.PromoteOp)
 }
 
-// approvedAnywhere also accepts an approver whom a later one replaced at the same gate, and one under
-// whose approval an unfinished attempt applied a part of the range.
+// approvedAnywhere reports whether a user approved at any gate of the range. It includes an approval that a later one
+// replaced, and one under which an unfinished attempt applied part of the range.
 func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, error) {
 	ops := slices.Clone(t.ops)
 	for _, a := range t.approvals {
@@ -191,7 +191,7 @@ func (t *tracer) readMerges() []record.Merge {
 	return merges
 }
 
-// recorded is readMerges without its gaps.
+// recorded is readMerges, but reports no gaps.
 func (t *tracer) recorded() []record.Merge {
 	merges, _ := t.records().Merges(t.applied())
 	return merges
@@ -285,8 +285,8 @@ func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	return err
 }
 
-// inferGates finds gates that a record may not name: those that an earlier attempt passed, and all of
-// them if the first release wrote it.
+// inferGates finds the gates that an apply's record may not name: those that an earlier attempt passed, and all of them
+// in the oldest records.
 func (t *tracer) inferGates() ([]record.Gate, error) {
 	if t.record.Correction > 0 || t.byRoot() { // it has one attempt's plan and gates
 		return nil, nil
@@ -377,8 +377,8 @@ func (t *tracer) checkDocument() error {
 	return err
 }
 
-// checkCoverage repeats the coverage test of the apply. Members that passed a later gate are exempt,
-// and so are those without a plan yet: they passed one, or had no changes.
+// checkCoverage checks again that approved plans covered the apply's plan. Members that passed a later gate are exempt.
+// So are those without a plan yet, which later passed one or had no changes.
 func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) error {
 	plan, err := guards.ApprovedSide(t.snap, t.prefix, t.record.Digest, t.record.Sources)
 	if err != nil {

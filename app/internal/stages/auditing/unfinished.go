@@ -48,7 +48,8 @@ func (e *environment) checkUnfinished(ctx context.Context) error {
 	return nil
 }
 
-// rewindTo sets ahead to what it was when a run started, and returns the record that the run would have left.
+// rewindTo resets e.ahead to its value when a run started, and returns the apply record that the run would have
+// written.
 func (e *environment) rewindTo(run *loggedRun) record.Apply {
 	r := record.Apply{Env: e.name, Commit: run.Commit, Base: run.Commit, Timestamp: run.Timestamp, ApprovedBy: run.left.Approvers(), Via: record.ViaMerges, Central: run.Central}
 	switch run.Cause {
@@ -73,7 +74,8 @@ func (e *environment) rewindTo(run *loggedRun) record.Apply {
 	return r
 }
 
-// baseOf returns the base of a run at a commit. The next apply that was recorded or attempted has the same.
+// baseOf returns the commit that a run at commit started from. It is that of the next apply that was recorded or
+// attempted.
 func (e *environment) baseOf(commit string) string {
 	env, _ := repository.ReadEnv(e.snap, e.prefix, e.name) // audit reports an error
 	last := cmp.Or(env.Attempt, &record.Attempt{})
