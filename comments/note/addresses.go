@@ -9,13 +9,14 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// blockedByAddress reports whether an open pull request has an author without a known account.
-// After the merge, the note keeps its approve line, which works once the address is linked.
+// blockedByAddress reports whether an open pull request has an author whose email address belongs to no known account.
+// After the merge it is false, so the note keeps its approve line, which works once the address is linked.
 func (in Input) blockedByAddress() bool {
 	return len(in.Ask.Unknown) > 0 && in.Report.Stage == report.Plan
 }
 
-// unknownAuthors returns the addresses without a known account in the change and in the unapproved merges under it.
+// unknownAuthors returns the email addresses without a known account, in the change and in the unapproved merges that
+// its plan includes.
 func (in Input) unknownAuthors() []string {
 	all := slices.Concat(in.Ask.Unknown, in.Report.Approval.UnknownAuthors)
 	slices.Sort(all)
@@ -42,7 +43,7 @@ func (in Input) whyUnknown() string {
 	return text + " Then comment `chant plan`."
 }
 
-// authorsBlock maps the first addresses, as many as the note names.
+// authorsBlock returns the x-bot.authors block that maps the addresses which the note names to an account.
 func authorsBlock(addresses []string, account string) string {
 	var entries []string
 	for _, address := range addresses[:min(len(addresses), 5)] {

@@ -16,7 +16,8 @@ type After struct {
 	Document *changeset.Document
 }
 
-// afterBlock says whether the change is the one that the earlier environment tries first. It shows no values.
+// afterBlock says whether this plan makes the same change as that of the environment that applies first. It shows no
+// values.
 func afterBlock(in Input) string {
 	first, own, env := in.After.Document, in.wholeReport().ChangeSet, Inline(in.After.Env)
 	if in.After.Env == "" || in.Progress != "" || in.NothingDue || own == nil || len(in.Report.Members) == 0 {

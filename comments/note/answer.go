@@ -12,19 +12,19 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Approved answers an approval that counted, of a plan with so many members and these
-// holes, where no reaction can be given or the approval opens less than it seems to.
+// Approved is the reply to a recorded approval, for when a reaction cannot be given or the approval covers less than it
+// seems to. holes are the plan's members that wait for an output, and members is the number of all.
 func Approved(op, gate string, d digest.Digest, holes []string, members int) string {
 	return fmt.Sprintf("Counted: plan %s is approved at %s.\n", shortDigest(d.Short()), Inline(op+" "+gate)) + CoversNothing(holes, members)
 }
 
-// TakenBack answers a revocation that counted, where no reaction can be given.
+// TakenBack is the reply to a recorded revocation, for when a reaction cannot be given.
 func TakenBack(op, gate string) string {
 	return fmt.Sprintf("Revoked: no earlier approval counts at %s any more.\n", Inline(op+" "+gate))
 }
 
-// Withheld answers an approval of a plan whose document is kept off the ledger,
-// since what names something in it that looks like a secret.
+// Withheld is the reply to an approval of a plan that is not stored, because the part named by what looks like a
+// secret.
 func Withheld(op, gate, what string) string {
 	return fmt.Sprintf("Counted at %s, and there only: the plan shows what looks like a secret at %s, so it is not written to the ledger, and no merge can count as approved by it.\n\n"+
 		"Mark the value sensitive and approve the new plan, or approve again at the gate of the green commit.\n", Inline(op+" "+gate), Inline(what))
@@ -36,9 +36,8 @@ func PushRefused(op, gate string) string {
 		"Mark the value sensitive and approve the new plan, or approve again at the gate of the green commit.\n", Inline(op+" "+gate))
 }
 
-// ActNow is the short comment that asks one person or team to act: edits of the
-// note notify nobody. who is a login or org/team; it is the only mention chant
-// writes. noteURL may be empty.
+// ActNow is the short comment that asks one user or team to act, because editing the note notifies nobody. who is a
+// login or org/team, and is the only mention in it. noteURL may be empty.
 func ActNow(in Input, who, noteURL string) string {
 	r := in.Report
 	what, o := "plan "+Inline(r.Digest.Short()), in.mainOffer()
@@ -89,8 +88,7 @@ func Help(app string) string {
 	}, "\n"))
 }
 
-// Explain answers "chant explain": where the pull request stands and why, or one
-// member of it.
+// Explain is the reply to "chant explain": the state of the pull request, or of one member of its plan, and the reason.
 func Explain(in Input, member string) string {
 	in = in.local()
 	r := in.Report

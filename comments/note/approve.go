@@ -23,7 +23,7 @@ func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
 	return line.Op, line.Gate, line.Digest, ok
 }
 
-// AskedLine approves what the note asks for: the plan, or the round or wave that waits. ok is false
+// AskedLine returns the approve line for what the note asks for: the plan, or the round or wave that waits. ok is false
 // if nothing waits or no approval would count.
 func AskedLine(in Input) (line report.Line, ok bool) {
 	if in.Progress != "" || in.whyNobody() != "" {
@@ -33,7 +33,7 @@ func AskedLine(in Input) (line report.Line, ok bool) {
 	return a.line, ok
 }
 
-// waiting is what waits first: the whole plan, else the wave or round.
+// waiting returns the first thing that needs an approval: the whole plan, or else a wave or a round.
 func (in Input) waiting() (asked, bool) {
 	if needsApproval(in) {
 		return asked{name: exactly, line: in.Report.Line()}, true
@@ -56,7 +56,7 @@ func needsApproval(in Input) bool {
 	return false
 }
 
-// approveBlock is the line to copy, who may and did approve, and what follows.
+// approveBlock shows the approve line, who may approve and who has, and what happens next.
 func approveBlock(in Input) string {
 	r := in.Report
 	var b strings.Builder
@@ -124,10 +124,11 @@ func approvedLine(r report.Report) string {
 	return fmt.Sprintf("Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
 }
 
-// exactly is what the line of the whole plan approves.
+// exactly describes what the approve line of the whole plan approves.
 const exactly = "exactly this plan"
 
-// toApprove is the line to copy, who may and what follows; nothing where nobody can. The offer's plan is shown above it.
+// toApprove shows an approve line, who may use it and what happens next, or nothing if nobody can. The offer's plan is
+// shown above it.
 func (in Input) toApprove(what string, o Offer) string {
 	line := o.line
 	if in.Progress != "" {
@@ -225,7 +226,8 @@ func (in Input) placeholder() string {
 const deadlock = "No one can approve: `approvers` was changed without an approval, and too few people are on both the old and the new list. " +
 	"Revert that change, or have an administrator waive it in a pull request with any edit to the declaration."
 
-// waiveRules returns the lines with which an administrator ends a deadlock, if the plan has the change to the rules.
+// waiveRules returns the commands with which an administrator waives a change to the approvers that has left nobody to
+// approve, if the plan has that change.
 func (in Input) waiveRules(o Offer) (lines string) {
 	for _, n := range in.unmet() {
 		if in.Ask.Deadlock && n.Finding != "" && !n.Denied {
@@ -273,7 +275,7 @@ func (in Input) whyNobody() string {
 	return ""
 }
 
-// tooFew reports whether the listed approvers lack a quorum without the authors and some others.
+// tooFew reports whether fewer than a quorum of the listed approvers remain without the authors and others.
 func (a Ask) tooFew(others []string) bool {
 	left := slices.DeleteFunc(slices.Clone(a.Approvers), func(who string) bool { return slices.Contains(a.Excluded, who) || slices.Contains(others, who) })
 	hasTeam := slices.ContainsFunc(left, func(who string) bool { return strings.Contains(who, "/") }) // whose members are not looked up
@@ -327,7 +329,7 @@ func withoutUnknownPusher(authors []string) []string {
 	return slices.DeleteFunc(slices.Clone(authors), func(author string) bool { return author == cover.UnknownPusher })
 }
 
-// holesOf are the members that read what has no value yet, of so many.
+// holesOf returns the members that read an output without a value, and the number of all members.
 func holesOf(r report.Report) (holes []string, members int) {
 	for _, m := range r.Members {
 		if m.IsHole() {
@@ -337,8 +339,8 @@ func holesOf(r report.Report) (holes []string, members int) {
 	return holes, len(r.Members)
 }
 
-// CoversNothing says of which members an approval of the plan covers nothing, "" for
-// none: a later plan of a hole is never covered.
+// CoversNothing returns a sentence that names the members that an approval does not cover because they wait for an
+// output, or "".
 func CoversNothing(holes []string, members int) string {
 	if len(holes) == 0 {
 		return ""

@@ -5,7 +5,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// centralNotices say which requirements come from the server, wherever a plan is to be approved.
+// centralNotices say which requirements come from the central rules.
 func (in Input) centralNotices() []string {
 	_, waits := in.waiting()
 	open := in.Report.Stage == report.Plan && in.Report.Status == report.Planned && !in.NothingDue
@@ -30,7 +30,7 @@ func oneOf(names []string) string {
 	return nameList(names, 1)
 }
 
-// mapsAuthors returns whom to ask for the mapping of an address, or "" if the declaration can map it.
+// mapsAuthors returns whom to ask to map an email address to a user, or "" if the repository can do so itself.
 func mapsAuthors(rules []project.CentralRule) string {
 	for _, rule := range rules {
 		if rule.RequireReview {
@@ -40,7 +40,7 @@ func mapsAuthors(rules []project.CentralRule) string {
 	return ""
 }
 
-// unreachableRule returns a rule of the server that needs more approvers than the declaration lists, or nil.
+// unreachableRule returns a central rule that needs more approvers than the declaration lists, or nil.
 func (a Ask) unreachableRule() *project.CentralRule {
 	for _, rule := range a.Central {
 		if (project.Env{Approvers: a.Approvers, MinApprovals: rule.MinApprovals}).QuorumUnreachable() {

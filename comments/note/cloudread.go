@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// cloudReadLine says when the cloud was last read for the roots whose plans did not read it themselves.
+// cloudReadLine says when the resources were last refreshed, for the roots whose plans reused an earlier refresh.
 func cloudReadLine(reports ...report.Report) string {
 	var roots []string
 	var times []time.Time

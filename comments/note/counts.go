@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// weightLine is the weight of what is asked for: of the round or wave that waits, else
-// of the whole plan; "" where there is nothing to weigh.
+// weightLine counts the changes that are to be approved: those of the round or wave that waits, or else of the whole
+// plan. It is "" if there are none.
 func weightLine(in Input, withDigest bool) string {
 	plan, known := in.Report, len(in.Report.Members) > 0
 	if a, ok := waitingAt(in.Report); ok {
@@ -29,8 +29,7 @@ func weightLine(in Input, withDigest bool) string {
 	return countsLine(plan) + "\n"
 }
 
-// countsLine is the weight of a plan on one line; destroys and replacements
-// are always named, also when there are none.
+// countsLine counts a plan's changes on one line. It always names destroys and replacements, even if there are none.
 func countsLine(r report.Report) string {
 	waiting, failed, queued := waitingMembers(r), failedPlans(r), queuedMembers(r)
 	parts := resourceCounts(r, waiting+failed+queued)
@@ -109,7 +108,7 @@ func resourceCounts(r report.Report, unknown int) []string {
 	return parts
 }
 
-// changed says in how many of the members anything changes.
+// changed says how many of the members have changes.
 func changed(r report.Report) string {
 	if r.ChangeSet == nil {
 		return plural(len(r.Members), unit(r.ChangeSet))
@@ -126,7 +125,7 @@ func changed(r report.Report) string {
 	return fmt.Sprintf("%d of %s", len(with), plural(len(r.Members), unit(r.ChangeSet)))
 }
 
-// waits is said of so many members that read what is not there yet.
+// waits says that a number of members wait for an output.
 func waits(members int) string {
 	if members == 1 {
 		return "waits for a value"

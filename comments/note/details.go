@@ -21,7 +21,8 @@ func nonEmpty(kinds ...namedKind) nameSet {
 	return slices.DeleteFunc(kinds, func(k namedKind) bool { return len(k.items) == 0 })
 }
 
-// riskNames are failed checks, volatile lists, the arguments of actions and undone drift, which have the same priority as destroys.
+// riskNames lists failed checks, volatile settings, the arguments of actions and undone drift. Like destroys, they are
+// never folded.
 func riskNames(r report.Report) nameSet {
 	checks := namedKind{verb: "check failed", noun: "failed checks"}
 	volatile := namedKind{verb: "volatile", noun: "volatile patterns"}
@@ -99,7 +100,8 @@ func driftNames(r report.Report) namedKind {
 	return undone
 }
 
-// topStateChanges come before the plan. Any others are listed with the warnings.
+// topStateChanges returns the notices about states that are shown above the plan. Any others are listed with the
+// warnings.
 func topStateChanges(r report.Report) []string { return r.StateChanges[:min(len(r.StateChanges), 10)] }
 
 func stateNotices(r report.Report) (out []string) {

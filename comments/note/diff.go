@@ -21,7 +21,7 @@ const (
 type diff struct {
 	text    string
 	members []string
-	// values says that text has every attribute and output, and not only the resources' names.
+	// values reports that text has every attribute and output, and not only the resources' names.
 	values bool
 }
 
@@ -86,7 +86,7 @@ func valueLines(part changes.Part) map[string][]string {
 	return lines
 }
 
-// fenced returns an empty diff if the lines do not fit.
+// fenced puts the lines in a code block. It returns an empty diff if they do not fit the budget.
 func fenced(lines map[string][]string, budget int) (d diff, fits bool) {
 	d.members = slices.Sorted(maps.Keys(lines))
 	total := 0

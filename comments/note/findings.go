@@ -56,7 +56,8 @@ func withNeeds(plan report.Report, missing []gate.Need) report.Report {
 	return plan
 }
 
-// waived relies on a denied plan being neither approved nor applied without its waivers.
+// waived reports whether a denial has been waived. It relies on a denied plan being neither approved nor applied
+// without its waivers.
 func waived(r report.Report, member string, f terraform.Finding) bool {
 	if r.Stage != report.Plan && r.Approval.Needs == nil {
 		return slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == member && m.Status == report.MemberApplied })

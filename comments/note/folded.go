@@ -11,10 +11,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// reserve is kept for the notice that counts what was left out.
+// reserve is the room that is kept for the notice that counts what was left out.
 const reserve = 600
 
-// foldedPart is one <details> of n blocks, written only as far as they fit.
+// foldedPart is one collapsed <details> element with n blocks, of which only those that fit are written.
 type foldedPart struct {
 	summary string // ours, never foreign: it stands in HTML
 	noun    string
@@ -22,8 +22,7 @@ type foldedPart struct {
 	block   func(i int) string
 }
 
-// fit writes the parts in order until the room is used up. From the first block
-// that does not fit on, blocks are counted.
+// fit writes the parts in order until the budget is used up. notice counts the blocks from the first that does not fit.
 func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	var b strings.Builder
 	var left []string
@@ -106,7 +105,7 @@ func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []fo
 	return append(append(parts, inherited...), fallbacks(in), earlier(in))
 }
 
-// nameOf is the round or wave that has a gate.
+// nameOf names the round or wave that waits at a gate.
 func nameOf(r report.Report, gate string) string {
 	for _, round := range r.Rounds {
 		if round.Gate == gate {
@@ -124,7 +123,7 @@ func nameOf(r report.Report, gate string) string {
 	return "this plan"
 }
 
-// titlesPerBlock keeps the summary of one large member from being all or nothing.
+// titlesPerBlock splits a large member's list into blocks, so that a part of it can still be shown.
 const titlesPerBlock = 40
 
 // whatChanges lists the titles of all changes, member by member.
@@ -230,7 +229,7 @@ func fallbacks(in Input) foldedPart {
 	}
 }
 
-// earlier tells for each plan this one replaced what changed between the two.
+// earlier shows how this plan differs from each plan that it replaced.
 func earlier(in Input) foldedPart {
 	return foldedPart{
 		summary: fmt.Sprintf("Earlier plans of this pull request: %d", len(in.Earlier)),

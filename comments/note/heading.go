@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// head is everything above the names: heading, counts and what has to be said first.
+// head returns the top of a note: the heading, the counts and the notices.
 func head(in Input) string {
 	r := in.Report
 	var b strings.Builder
@@ -51,7 +51,8 @@ func nextLine(in Input) string {
 	return ""
 }
 
-// notForUnplanned says, after a space, where the approval that a note offers would not count.
+// notForUnplanned names, after a space, the environments in which the offered approval would not count, because they
+// have no plan yet.
 func (in Input) notForUnplanned() string {
 	_, asks := AskedLine(in)
 	optional := in.hasOptionalApproval() && in.Report.Approval.Status != report.Approved
@@ -254,7 +255,7 @@ func by(in Input) string {
 	return ""
 }
 
-// under says whose approvals an apply ran under.
+// under names the users whose approvals let an apply run.
 func under(r report.Report) string {
 	switch who := approvers(r); {
 	case len(who) > 0:
@@ -337,8 +338,8 @@ func pastStage(r report.Report) string {
 func notices(in Input) []string {
 	r := in.Report
 	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice(), uncoveredNotice(r))
-	// A refusal for want of approval says nothing that the verdict, the table
-	// and the line to copy do not, nor one for a rule that is not enforced.
+	// Leave out a message that only says that an approval is missing or a setting is not enforced, because the rest of the
+	// note says that too.
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {
 		out = append(out, shortenText(r.Message, 1500))
 	}
@@ -371,8 +372,8 @@ func notices(in Input) []string {
 	return out
 }
 
-// coverage counts the members with changes by what let them apply: the merges'
-// approvals, the gate of the commit, or a round or wave of theirs.
+// coverage counts the members with changes by what let them apply: a pull request's approval, the commit's gate, or a
+// later round or wave.
 func coverage(r report.Report) string {
 	if r.Status == report.PlanFailed && len(r.Green.Cover) == 0 {
 		return "Nothing was compared with the approvals. If the code is at fault, merge a fix or a revert."

@@ -22,7 +22,7 @@ type Held struct {
 const (
 	heldStart   = "\n**Blocked:** "
 	rootsPrefix = "<!-- chant-roots "
-	// allRoots stands for a list that would take too much of a note.
+	// allRoots replaces a list of roots that would be too long.
 	allRoots = "*"
 )
 
@@ -30,7 +30,8 @@ func (h Held) has(root string) bool {
 	return slices.Contains(h.Roots, root) || slices.Contains(h.Roots, allRoots)
 }
 
-// heldLine is one line, directly below the heading, so that RestateHeld finds it without marks.
+// heldLine says what holds the roots. It is one line directly below the heading, so that RestateHeld can find it
+// without hidden markers.
 func heldLine(in Input) string {
 	h := in.Held
 	if len(h.Roots) == 0 {
@@ -63,7 +64,7 @@ func heldLine(in Input) string {
 	return heldStart + strings.Join(parts, "; ") + ". " + then + "\n"
 }
 
-// subjects starts a clause whose verb is singular.
+// subjects names some roots as the subject of a verb in the singular.
 func subjects(roots []string) string {
 	if len(roots) > 1 {
 		return "each of " + nameList(roots, 5) + " "
@@ -96,7 +97,7 @@ func (in Input) frozenBy(hold record.Hold) string {
 	return words
 }
 
-// stopWords is record.Stop.String with inert names.
+// stopWords is record.Stop.String with the names escaped for Markdown.
 func (in Input) stopWords(s record.Stop) string {
 	if s.Cause == record.Frozen {
 		s.By = people(in.here([]string{s.By}))[0]
@@ -105,7 +106,7 @@ func (in Input) stopWords(s record.Stop) string {
 	return s.String()
 }
 
-// rootsLine lets a later job, which does not have the plan, update what blocks it.
+// rootsLine is a hidden line with the roots, so that a later CI job can update their holds without the plan.
 func (h Held) rootsLine() string {
 	const longest = 4000
 	names := strings.Join(h.Roots, "\n")
@@ -115,8 +116,8 @@ func (h Held) rootsLine() string {
 	return rootsPrefix + base64.StdEncoding.EncodeToString([]byte(names)) + " -->"
 }
 
-// RestateHeld returns a job's plan note with the holds in in.Held, whose roots it reads from the note.
-// Any other note is unchanged.
+// RestateHeld updates the holds in a note that a CI job posted. It reads the roots from the note, and the holds from
+// in.Held. Any other note is returned unchanged.
 func RestateHeld(body string, in Input) string {
 	text := strings.ReplaceAll(body, "\r\n", "\n")
 	hidden, rest, _ := strings.Cut(text, "\n### ")

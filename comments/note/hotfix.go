@@ -11,8 +11,8 @@ import (
 // hotfixesRoom bounds the plans of all hotfixes in a note, in code points.
 const hotfixesRoom = 16_000
 
-// hotfixBlock offers the lines that end a wait for earlier environments. A line approves the whole plan of its
-// component, also the part that is from other merges.
+// hotfixBlock offers the approve lines that let a component skip the wait for earlier environments. Each approves the
+// component's whole plan, including changes from other merges.
 func hotfixBlock(in Input) string {
 	r := in.Report
 	if r.Green == nil || len(r.Green.Hotfixes) == 0 {

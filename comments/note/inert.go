@@ -10,14 +10,12 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 )
 
-// maxName bounds one foreign name in the note. Longer ones keep both ends and
-// say how long they are.
+// maxName limits the length of an untrusted name. A longer one keeps both ends and says how long it is.
 const maxName = 240
 
-// Inline shows foreign text as a code span that is safe anywhere in a line,
-// table cells included: one line, no mention, no link, no HTML, nothing
-// invisible. A pipe is shown as \x7c, because no spelling of it is safe in
-// every forge's tables.
+// Inline shows untrusted text as a code span that is safe anywhere in a line, including table cells: one line, with no
+// mention, link, HTML or invisible character. A pipe is shown as \x7c, because no spelling of it is safe in every
+// forge's tables.
 func Inline(s string) string { return span(s, maxName) }
 
 func span(s string, limit int) string {
@@ -34,18 +32,16 @@ func span(s string, limit int) string {
 	return fence + s + fence
 }
 
-// Plain is foreign text for places that escape it themselves, such as HTML
-// templates: secrets hidden, nothing invisible. LF and TAB stay.
+// Plain hides the secrets and spells out the invisible characters in untrusted text, for callers that escape it
+// themselves, such as HTML templates. LF and TAB stay.
 func Plain(s string) string { return visible(redact.Text(s)) }
 
-// Visible is our own text for such places: nothing invisible. It hides no secret:
-// it is for text that is known to hold none, and speaks of the names of some.
+// Visible is Plain without the hiding of secrets. It is for chant's own text, which has none but may name them.
 func Visible(s string) string { return visible(s) }
 
-// Fence shows foreign text as a code block of its own, with a final LF. The
-// fence is longer than any run of backticks inside. A line that starts with a
-// slash gets a backslash before it: GitLab has run such lines as quick actions
-// from inside a block.
+// Fence shows untrusted text as a code block, with a final newline. The fence is longer than any run of backticks
+// inside. A line that starts with a slash gets a backslash, because GitLab has run such lines as quick actions even
+// inside a block.
 func Fence(language, s string) string {
 	s = strings.TrimRight(visible(redact.Text(s)), "\n")
 	lines := strings.Split(s, "\n")
@@ -60,9 +56,8 @@ func Fence(language, s string) string {
 	return fence + language + "\n" + s + "\n" + fence + "\n"
 }
 
-// Text shows a sentence that may carry foreign parts: plain words stay prose,
-// everything else in it becomes a code span. One line; never put it at the start
-// of one.
+// Text shows a sentence that may have untrusted parts. Plain words stay prose, and everything else becomes a code span.
+// The result is one line, and must not be put at the start of a line.
 func Text(s string) string { return prose(s, maxName) }
 
 // prose is Text with code spans of up to limit code points.
@@ -91,8 +86,7 @@ func prose(s string, limit int) string {
 	return strings.Join(out, " ")
 }
 
-// quotedTogether makes one word of those that stand between a pair of backquotes,
-// such as a command to comment: quotation marks do not show within a code span.
+// quotedTogether joins the words between a pair of backquotes, such as a command, so that they become one code span.
 func quotedTogether(words []string) []string {
 	var out []string
 	for i := 0; i < len(words); i++ {
@@ -126,9 +120,9 @@ func codeWords(s string, limit int) string {
 var (
 	word   = regexp.MustCompile(`^\(?\p{Latin}+(?:['’-]\p{Latin}+)*\)?[.,;:]?$`)
 	number = regexp.MustCompile(`^\d{1,6}[,;]?$`)
-	// Reasons quote names and commands so; the span is their quotation mark here.
+	// quotedWord matches a name or command that a message has put in backquotes. The code span replaces them.
 	quotedWord = regexp.MustCompile("^`([^`]+)`([.,;:]?)$")
-	// A commit can be named by letters alone, and www. starts a link.
+	// special matches letters that a forge turns into a link: a commit ID without digits, and www.
 	special = regexp.MustCompile(`(?i)[a-f]{7,}|www`)
 )
 
@@ -166,8 +160,8 @@ func visible(s string) string {
 	return b.String()
 }
 
-// blank are letters and marks by class that show nothing: Hangul fillers, the
-// braille blank, variation selectors and the combining joiner.
+// blank reports whether r is invisible although Unicode classes it as a letter or a mark: Hangul fillers, the braille
+// blank, variation selectors and the combining joiner.
 func blank(r rune) bool {
 	switch r {
 	case 0x034F, 0x115F, 0x1160, 0x17B4, 0x17B5, 0x2800, 0x3164, 0xFFA0:
@@ -176,7 +170,7 @@ func blank(r rune) bool {
 	return unicode.Is(unicode.Variation_Selector, r)
 }
 
-// shorten keeps at most limit code points: both ends, and how many there were.
+// shorten cuts the middle out of a text longer than limit code points, and says how long it was.
 func shorten(s string, limit int) string {
 	if len(s) > limit {
 		s = redact.Text(s) // a part of a secret is no longer recognised
@@ -205,8 +199,8 @@ func longestRun(s string, c byte) int {
 
 var person = regexp.MustCompile(`^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,99})(?:/[A-Za-z0-9][A-Za-z0-9_.-]{0,99})*$`)
 
-// Mention is the one way to notify somebody: login or org/team, without "@".
-// Anything else is shown inert.
+// Mention returns an @-mention of a login or org/team, and is the only way to notify someone. Any other text is
+// escaped.
 func Mention(name string) string {
 	if !person.MatchString(name) {
 		return Inline(name)
@@ -214,9 +208,8 @@ func Mention(name string) string {
 	return "@" + name
 }
 
-// safeURL returns u when it can stand in a Markdown link and names a web page,
-// else "". Our own addresses come through here too: a wrong setting must not
-// break the note.
+// safeURL returns u if it is a web address that is safe in a Markdown link, and otherwise "". chant's own addresses are
+// checked too, so that a wrong setting cannot break the note.
 func safeURL(u string) string {
 	if !webURL.MatchString(u) {
 		return ""
@@ -233,5 +226,5 @@ func link(title, u string) string {
 	return "[" + title + "](" + u + ")"
 }
 
-// Link is a Markdown link with a title that is already inert. It is "" if the address is empty or not safe.
+// Link returns a Markdown link, or "" if the address is empty or not safe. title must already be escaped.
 func Link(title, address string) string { return link(title, address) }

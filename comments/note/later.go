@@ -17,8 +17,7 @@ type asked struct {
 	round report.Round // of a round, what was held back
 }
 
-// waitingAt is the first gate that a started apply waits at; false where it waits at
-// none.
+// waitingAt returns the first gate at which a started apply waits, and reports whether there is one.
 func waitingAt(r report.Report) (asked, bool) {
 	for _, w := range r.Waves {
 		if w.Status == report.WaveWaiting {
@@ -33,7 +32,7 @@ func waitingAt(r report.Report) (asked, bool) {
 	return asked{}, false
 }
 
-// askedAt is the pull request's own part of the plan that a gate was asked for, as a report; false where it is not
+// askedAt returns the pull request's own part of the plan at a gate, as a report. It reports false if that plan is not
 // known.
 func (in Input) askedAt(gate string, d digest.Digest) (report.Report, bool) {
 	r, known := in.wholeAskedAt(gate)
@@ -52,8 +51,7 @@ func (in Input) wholeAskedAt(gate string) (report.Report, bool) {
 // askedRoom bounds the unfolded diff of a round or a wave, in code points.
 const askedRoom = 4000
 
-// block says why something was planned again, all that its plan destroys or runs by
-// name, and the line to copy.
+// block says why something was planned again, names all that the new plan destroys or runs, and gives the approve line.
 func (a asked) block(in Input) string {
 	if a.round.Roots {
 		return ""
@@ -89,7 +87,7 @@ func (in Input) askedPlan(o Offer) string {
 	return o.withOrigins(namesOf(plan)).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
 }
 
-// rounds tells of those that are decided which members were held back, and why.
+// rounds says, for each round that is decided, which members were held back and why.
 func rounds(in Input) string {
 	const shown = 8
 	var decided []string
@@ -144,8 +142,7 @@ func reads(r report.Round) string {
 	return b.String()
 }
 
-// was says what a value was in the first plan, and is. Of a sensitive one nothing
-// shows but that it is another.
+// was shows a value in the first plan and now. For a sensitive one it says only that it has changed.
 func was(read report.Read) string {
 	if read.Planned == run.NotKnown && read.Now == run.NotKnown { // it waited for resources, which have no value
 		return "it could not be planned before that had applied"

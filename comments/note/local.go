@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// local is the note with people named as on its own forge: "alice", where the ledger
-// has "forgejo@git.example.org:alice". Its report has only the pull request's own changes.
+// local returns the input with users named as the forge shows them, such as "alice" for
+// "forgejo@git.example.org:alice", and with only the pull request's own changes.
 func (in Input) local() Input {
 	if in = in.narrowed(); in.Forge.Host == "" {
 		return in
@@ -76,7 +76,7 @@ func (in Input) mergesHere(merges []report.Merge) []report.Merge {
 
 func (in Input) here(principals []string) []string { return here(in.Forge, principals) }
 
-// here names people and teams of a forge as it does.
+// here shortens the principals of a forge to the names that it shows.
 func here(forge engine.Instance, principals []string) []string {
 	out := slices.Clone(principals)
 	for i, p := range out {

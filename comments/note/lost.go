@@ -18,7 +18,8 @@ func rootsWith(r report.Report, causes ...record.Cause) (roots []string) {
 	return roots
 }
 
-// releaseCommand names the roots with lost steps, unless they are too many for a status.
+// releaseCommand returns the command that releases the roots whose steps have an unknown outcome. It names them unless
+// they are too many for a status.
 func releaseCommand(r report.Report) string {
 	const longest = 40
 	if roots := strings.Join(rootsWith(r, record.Unreachable, record.Interrupted), " "); len(roots) <= longest {
@@ -27,7 +28,7 @@ func releaseCommand(r report.Report) string {
 	return "chant apply " + r.Env
 }
 
-// mayExistBlock names the resources that lost steps may have created.
+// mayExistBlock names the resources that may have been created by steps whose outcome is unknown.
 func mayExistBlock(r report.Report) string {
 	const shown = 30
 	var lines []string

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// carries lists the merges of a green commit.
+// carries lists the merges that a commit's apply includes.
 func (in Input) carries(g *report.Green) string {
 	if len(g.Merges) == 0 {
 		return "Includes no merges since the last apply."
@@ -57,8 +57,8 @@ func (in Input) awaitsEarlierOwners() bool {
 	return in.earlierOwners || slices.ContainsFunc(in.Report.Approval.Includes, func(m report.Merge) bool { return len(m.Missing) > 0 })
 }
 
-// ownMerges names the authors who may approve at a gate, but not for their own merge. It leaves out the
-// merges that have their approvals.
+// ownMerges names the users who may approve at a gate, but not for the merge that they wrote. It leaves out the merges
+// that have their approvals.
 func (in Input) ownMerges() string {
 	isExcluded := func(who string) bool { return slices.Contains(in.Ask.Excluded, who) }
 	var parts []string

@@ -10,11 +10,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// named is one thing an approver must have seen by name, every part inert.
+// named is one thing that an approver must see by name, such as a destroyed resource. Its texts are escaped.
 type named struct {
 	member, name, extra    string
 	plainMember, plainName string // for pages
-	// part is the change, or for code the block that runs it. from names its merges.
+	// part identifies the change or, for code, the block that runs it. from names the merges that it is from.
 	part Part
 	code bool
 	from string
@@ -37,7 +37,7 @@ func newNamed(member, name, extra string) named {
 	return named{member: Inline(member), name: Inline(name), extra: extra, plainMember: member, plainName: name, part: Part{Root: member}}
 }
 
-// namedKind is all of one kind; noun counts them when they do not fit.
+// namedKind has all names of one kind, such as destroys. noun is used to count those that do not fit.
 type namedKind struct {
 	verb, noun string
 	items      []named
@@ -173,9 +173,8 @@ func one(b bool) int {
 	return 0
 }
 
-// render lists every name: one a line while that fits, else one line per kind
-// and member. Only when even that does not fit does each kind get its share of
-// the room, small kinds first, and what is left out is counted.
+// render lists every name: one a line if that fits, or else one line for each kind and member. If even that is too
+// long, each kind gets a share of the room, and what is left out is counted.
 func (set nameSet) render(budget int, runURL string) string {
 	var full strings.Builder
 	for _, k := range set {

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// unmet returns the needs of the plan that the note asks about.
+// unmet returns the owners and waivers that the plan in question still needs.
 func (in Input) unmet() []gate.Need {
 	needs := slices.Clone(in.Ask.Missing)
 	if in.Report.Stage == report.Plan {
@@ -31,7 +31,7 @@ func needsOf(needs []gate.Need, roots []string) []gate.Need {
 	return slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return !slices.Contains(roots, n.Member) })
 }
 
-// deniedOr returns the own members that a policy denies or, if there are none, the others.
+// deniedOr returns the pull request's own members that a policy denies or, if there are none, others.
 func (in Input) deniedOr(others []string) (members []string) {
 	for _, n := range in.Story.ownNeeds(in.unmet()) {
 		if n.Denied {
@@ -44,7 +44,7 @@ func (in Input) deniedOr(others []string) (members []string) {
 	return slices.Compact(members)
 }
 
-// hasQuorum reports that only owners and waivers are missing.
+// hasQuorum reports whether the plan has enough approvals, and lacks only owners or waivers.
 func (in Input) hasQuorum() bool { return lacksOnlyNeeds(in.Report.Approval.Code) }
 
 func lacksOnlyNeeds(code gate.Code) bool { return code == gate.CodeNoOwner || code == gate.CodeDenied }
@@ -134,7 +134,7 @@ func (in Input) needsList(approve string) string {
 	return strings.Join(slices.Insert(rows, 0, ""), "\n")
 }
 
-// ifOwnersWrote gives the way out if too few of a rule's owners may approve, because they wrote the change.
+// ifOwnersWrote says what to do if too few of an owner rule's owners may approve, because they wrote the change.
 func (in Input) ifOwnersWrote(n gate.Need) string {
 	owners := Ask{Approvers: handles(n.Owners), MinApprovals: n.Count}
 	if owners.tooFew(nil) || !owners.tooFew(handles(in.Ask.Excluded)) {
@@ -146,7 +146,7 @@ func (in Input) ifOwnersWrote(n gate.Need) string {
 	return ". Authors cannot approve, so no owner can: have someone else write this change, or first add another owner to the rule"
 }
 
-// otherCause warns that a policy judges a root's whole plan, also what an open pull request inherits.
+// otherCause warns that a denial may come from another merge's changes, because a policy checks a root's whole plan.
 func (in Input) otherCause(n gate.Need) string {
 	if n.Rule == terraform.StoredVariableRule { // its cause is in the credentials
 		return ""
@@ -165,7 +165,7 @@ func (in Input) lacksOnlyInherited() bool {
 	return a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && !slices.ContainsFunc(a.Uncovered, func(c report.Cover) bool { return !in.Story.inheritsRoot(c.Member) })
 }
 
-// byMerge reports that an open pull request needs no approval.
+// byMerge reports whether merging will count as the approval of an open pull request.
 func byMerge(r report.Report) bool {
 	return r.Stage == report.Plan && slices.Equal(r.Approval.ApprovedBy, []string{gate.Nobody})
 }
@@ -181,7 +181,7 @@ type storedNeed struct {
 	Inherited bool `json:"inherited,omitempty"`
 }
 
-// needsLine is a hidden line of a job's note, for the jobs that do not have its plan.
+// needsLine is a hidden line with the plan's owners and waivers, for later CI jobs that do not have the plan.
 func (in Input) needsLine() string {
 	var needs []storedNeed
 	for _, n := range in.Report.Approval.Needs {
@@ -208,7 +208,7 @@ func ParseNeeds(body string) []gate.Need {
 	return needs
 }
 
-// ParseStory returns the inherited roots among those that have needs in a job's note.
+// ParseStory reads from a CI job's note which of the roots that need owners are inherited from other merges.
 func ParseStory(body string) Story {
 	s := Story{Inherited: map[Part][]report.Merge{}}
 	for _, n := range parseNeeds(body) {

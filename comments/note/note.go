@@ -1,8 +1,18 @@
-// Package note writes what chant says on a forge: the sticky note of a pull
-// request, status descriptions, refusals and the short comment that asks a
-// person to act. It turns a report into text and decides nothing: no clock, no
-// forge, no ledger. Everything foreign (plans, names, errors, people) goes
-// through Inline, Fence or Text, which make it inert.
+// Package note writes what chant says on a forge: the note, which is its one updated comment on a pull request, and
+// status descriptions, refusals and the short comments that ask someone to act. It turns a report into text, decides
+// nothing, and does no I/O.
+//
+// Untrusted text, such as plans, names and errors, must go through Inline, Fence or Text. They make it inert: it can
+// no longer format, link or mention anything.
+//
+// It uses these terms:
+//
+//   - A gate is a point where a run waits for an approval. An approve line is the command that approves its plan.
+//   - A member is one root or step in a plan. A place is one environment of one workspace project.
+//   - A round is a further plan and approval during an apply. A wave is a set of roots that can apply together.
+//   - A pull request's own changes are those that it causes. The others in its plan are inherited from unapplied merges.
+//   - A folded part is collapsed in a <details> element. A budget or room is a length in code points.
+//   - A combined note covers all places. A job's note is one that a CI job posted, and that later jobs restate.
 //
 // A note has hidden lines, which later versions must still read. Below its marker, it lists
 // up to ten plans that it has shown, oldest first. A combined note uses the second form.
@@ -59,28 +69,27 @@ type Input struct {
 	// Applying are the roots that no approval covers and that an apply is changing, so the plan may show them half done.
 	Applying []string
 
-	// Forge is where the note stands: accounts of it are named without it. Zero names
-	// all in full but those of the forges everybody knows.
+	// Forge is the forge that the note is posted on. Its users are named by their logins alone. If it is zero, only users
+	// of the public forges are.
 	Forge engine.Instance
 	Ask   Ask
-	// NothingDue: every member is planned and has nothing to apply, so no approval is
-	// needed.
+	// NothingDue reports that every member is planned and has nothing to apply, so no approval is needed.
 	NothingDue bool
-	// Then is what follows an approval at a gate of an apply: a sentence, "" for none.
+	// Then is a sentence on what follows an approval at a gate of an apply, or "".
 	Then string
-	// Again is how what did not plan is planned again: a sentence, "" for none.
+	// Again is a sentence on how to retry a failed plan, or "".
 	Again string
-	// ByReview: an approving review given from now on approves the plan.
+	// ByReview reports that an approving review given from now on approves the plan.
 	ByReview bool
 	// Unplanned are the other environments of an open pull request whose plan has failed or is still to come.
 	Unplanned []string
-	// ApplyOnMerge tells what follows the merge.
+	// ApplyOnMerge reports that the environment applies merges automatically.
 	ApplyOnMerge bool
-	// NoChecks reports that every merge is green.
+	// NoChecks reports that a merge applies without waiting for checks.
 	NoChecks bool
 
-	// TrustChanged names what the pull request changes in files that are read
-	// from the base branch, and so counts only after it merged.
+	// TrustChanged names the settings that the pull request changes and that are read from the base branch, so that they
+	// take effect only after the merge.
 	TrustChanged []string
 	Warnings     []string  // one sentence each
 	NotIsolated  bool      // plans run without a wall around them
@@ -103,7 +112,7 @@ type Input struct {
 	earlierOwners bool
 }
 
-// Asked is the plan that a gate binds.
+// Asked is the plan that waits at a gate.
 type Asked struct {
 	Gate     string
 	Document *changeset.Document
@@ -113,11 +122,11 @@ type Asked struct {
 	Excluded []string
 	// Merges replaces Ask.Merges there.
 	Merges []cover.Included
-	// Origins are those of all its merges.
+	// Origins says which merge each of its changes is from.
 	Origins Origins
 }
 
-// Ask is what the gate asks for.
+// Ask says whose approvals a gate needs.
 type Ask struct {
 	MinApprovals int      // 0 counts as 1
 	Approvers    []string // who may approve: "dana", "org/platform"; empty: anyone with write permission
@@ -140,7 +149,7 @@ type Ask struct {
 	Reviewers []string
 	// Absent are the listed logins and org/teams that do not exist. They are not mentioned.
 	Absent []string
-	// Central are the server's rules that hold. The other fields include what they require.
+	// Central are the central rules that apply. The other fields already include what they require.
 	Central []project.CentralRule
 }
 
@@ -161,14 +170,12 @@ func Limit(kind engine.ForgeKind) int {
 	return 65_536
 }
 
-// minLimit is below what a note with every must-show part takes; under it only
-// Short fits.
+// minLimit is the least limit at which a full note is tried. Below it, only Short fits.
 const minLimit = 12_000
 
-// Render returns the note, at most limit code points long. Names of what is
-// destroyed, replaced or forgotten, what runs code and the approve line come
-// first in the budget, then a small plan's diff. Whole blocks are left out from the end, and counted. Only
-// when the names alone do not fit are some of them counted instead of listed.
+// Render returns the note, at most limit code points long. The room goes first to the approve line and the names of
+// what is destroyed, replaced, forgotten or run, and then to a small plan's diff. Whole blocks are left out from the
+// end, and counted. Names are counted instead of listed only if they alone do not fit.
 func Render(in Input, limit int) string {
 	if limit < minLimit {
 		return Short(in, limit)
@@ -218,8 +225,8 @@ func Render(in Input, limit int) string {
 	return strings.TrimRight(body, "\n") + "\n"
 }
 
-// Short is the note that always fits: verdict, counts, approve line and link. It
-// is what remains when a forge refuses the full one.
+// Short returns a note with only the verdict, the counts, the approve line and a link. It is posted if a forge refuses
+// the full one.
 func Short(in Input, limit int) string {
 	in = in.local().withShown()
 	r := in.Report

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Offer is a way to approve: a line, with the whole plan that it approves. Notes, replies, pages, notifications
-// and the terminal get their lines from it, and show its Highlights beside them. The zero value offers nothing.
+// Offer is an approve line together with the whole plan that it approves. Everything that shows such a line gets it
+// from an Offer, and shows the Highlights beside it, so that nobody approves unseen. The zero value offers nothing.
 type Offer struct {
 	line    report.Line
 	plan    report.Report
@@ -40,7 +40,7 @@ func PlanOf(in Input) Asked {
 	return Asked{Gate: r.Gate, Document: r.ChangeSet, RunsCode: r.RunsCode, Details: r.Details, Origins: in.origins()}
 }
 
-// waitingOffer is that of the gate that waits first.
+// waitingOffer returns the gate that waits first, and its offer.
 func (in Input) waitingOffer() (asked, Offer) {
 	a, _ := in.waiting()
 	if needsApproval(in) {
@@ -49,12 +49,12 @@ func (in Input) waitingOffer() (asked, Offer) {
 	return a, in.offerAt(a.line)
 }
 
-// mainOffer is that of the report's own digest.
+// mainOffer returns the offer for the report's own plan.
 func (in Input) mainOffer() Offer {
 	return Offer{line: in.Report.Line(), plan: in.wholeReport(), origins: in.originsAt(in.Report.Gate)}
 }
 
-// offerAt is that of a later gate or a hotfix.
+// offerAt returns the offer for a later gate or a hotfix.
 func (in Input) offerAt(line report.Line) Offer {
 	plan, _ := in.wholeAskedAt(line.Gate)
 	return Offer{line: line, plan: plan, origins: in.originsAt(line.Gate)}
@@ -149,8 +149,8 @@ func (o Offer) Summary() string {
 	return "The plan includes: " + strings.Join(lines, "; ") + "."
 }
 
-// names lists in Markdown what the plan destroys, replaces, forgets and runs. What exceeds a room of code
-// points is counted, with a link to the whole plan.
+// names lists in Markdown what the plan destroys, replaces, forgets and runs. What exceeds room, in code points, is
+// counted, with a link to the whole plan.
 func (o Offer) names(room int, planURL string) string {
 	return o.withOrigins(slices.Concat(lossNames(o.plan), codeNames(o.plan))).render(room, planURL)
 }

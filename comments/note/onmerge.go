@@ -2,8 +2,8 @@ package note
 
 import "github.com/chant-bot/chant/engine/report"
 
-// releaseNotice says that a plan does not apply on merge, and what applies it. A pull request that
-// changes the rules gets none, because it may turn applyOnMerge on.
+// releaseNotice says that a plan does not apply on merge, and what applies it. A pull request that changes the approval
+// settings gets none, because it may turn applyOnMerge on.
 func (in Input) releaseNotice() []string {
 	r := in.Report
 	if in.ApplyOnMerge || in.NothingDue || len(in.TrustChanged) > 0 || r.Stage != report.Plan || r.Status != report.Planned {

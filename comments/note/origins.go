@@ -16,7 +16,7 @@ import (
 type Origins struct {
 	// Parts has the merges of a change, or of a whole root, newest first.
 	Parts map[Part][]report.Merge
-	// Approvals has the rows of the merges whose approval is known to be valid or not.
+	// Approvals has the report's rows for the merges whose approval has been checked.
 	Approvals []report.Merge
 	// Holds says which merges are cancelled.
 	Holds record.Holds
@@ -24,14 +24,14 @@ type Origins struct {
 	forge engine.ForgeKind
 }
 
-// origins has only the parts of other merges than the note's own.
+// origins says which of the plan's changes are from other merges than the note's own.
 func (in Input) origins() Origins {
 	r := in.wholeReport()
 	rows := slices.Concat(cmp.Or(r.Green, &report.Green{}).Merges, r.Approval.Includes)
 	return Origins{Parts: in.Story.Inherited, Approvals: rows, Holds: in.Held.Holds, forge: in.Forge.Kind}
 }
 
-// originsAt is origins, unless the note is about a whole apply. Every merge is then another one.
+// originsAt is origins for the plan at a gate. In a note about a whole apply, it includes every merge.
 func (in Input) originsAt(gate string) Origins {
 	i := slices.IndexFunc(in.Asked, func(a Asked) bool { return a.Gate == gate })
 	if i < 0 || in.Story.Merged {
@@ -84,7 +84,7 @@ func (o Offer) withOrigins(set nameSet) nameSet {
 	if len(o.origins.Parts) == 0 {
 		return set
 	}
-	// Code has the address of its block, and is from the merges that change the block's instances.
+	// Code is named by its resource block, and comes from the merges that change the block's instances.
 	inBlock := map[Part][]report.Merge{}
 	for _, e := range cmp.Or(o.plan.ChangeSet, &changeset.Document{}).Entries {
 		block := Part{Root: e.Member, Name: report.BlockAddress(e.Address)}

@@ -29,7 +29,7 @@ type Story struct {
 	OnlyBlocked bool
 	// AlsoApproved has, for each gate, the other merges that lack an approval and would get one there.
 	AlsoApproved map[string][]report.Merge
-	// Settled are own changes that the report lacks.
+	// Settled are the pull request's own changes that the report lacks, because they are no longer planned.
 	Settled []Settled
 	// Merged is set after the merge, and Final once the note will not change again.
 	Merged, Final bool
@@ -118,7 +118,8 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 	return plans
 }
 
-// partsOf returns some parts of a plan. The details of a root go with the root as a whole.
+// partsOf returns the report with only the parts that pass has. A root's details are kept only if the root as a whole
+// passes.
 func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) report.Report {
 	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(report.PartOf(e)) }
 	roots := map[string]bool{}
@@ -160,7 +161,7 @@ func (in Input) inheritedMain() []inheritedPlan {
 	return in.inheritedIn(*in.whole)
 }
 
-// inheritedLosses warns above the plan, because the counts there leave them out.
+// inheritedLosses warns of what other merges destroy in the plan, because the counts leave that out.
 func (in Input) inheritedLosses() []string {
 	lost := map[Part]bool{} // a gate's plan can repeat the main one
 	for _, p := range slices.Concat(in.inheritedMain(), in.inheritedAtGates()) {
@@ -176,7 +177,7 @@ func (in Input) inheritedLosses() []string {
 	return []string{"**Inherited changes destroy or replace " + plural(len(lost), "resource") + ".** An approval of this plan approves those too."}
 }
 
-// waitingGates returns those of the roots, rounds and waves that the note shows.
+// waitingGates returns the waiting gates of the roots, rounds and waves that the note shows.
 func (in Input) waitingGates() (gates []string) {
 	if a, ok := waitingAt(in.Report); ok && !a.round.Roots {
 		gates = append(gates, a.line.Gate)
@@ -272,7 +273,7 @@ func (s Story) mergesIn(root string) (merges []report.Merge) {
 	return slices.CompactFunc(merges, func(a, b report.Merge) bool { return a.Commit == b.Commit })
 }
 
-// storyRows lists the own changes that other merges have a share in, and what has become of each.
+// storyRows lists the pull request's changes that other merges also contribute to, and what has become of each.
 func storyRows(in Input) rowSet {
 	set := rowSet{noun: "change", runURL: in.RunURL}
 	for _, e := range cmp.Or(in.Report.ChangeSet, &changeset.Document{}).Entries {

@@ -45,7 +45,7 @@ func outcomeRows(in Input) []string {
 	return slices.Concat(losses, others, notStarted)
 }
 
-// PartialCounts continues a status with what an unfinished run has changed, or is "".
+// PartialCounts returns what to append to a status about the changes of an unfinished run, or "".
 func PartialCounts(r report.Report) string {
 	var done changeset.Document
 	for _, m := range r.Members {

@@ -9,11 +9,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// tableRoom bounds each of the tables below in code points.
+// tableRoom limits the tables of groups and of waves, in code points.
 const tableRoom = 3000
 
-// groups is a row for each set of members that is planned and applied as one, and how
-// each member ended.
+// groups returns a table with a row for each group, whose members are planned and applied together, and how each member
+// ended.
 func groups(in Input) string {
 	// The members' rows say everything about a small group, unless its apply stopped part-way.
 	if !slices.ContainsFunc(in.Report.Groups, func(g report.Group) bool {
@@ -51,7 +51,7 @@ func outcomeWord(s report.OutcomeStatus) string {
 	return Inline(string(s))
 }
 
-// tally is names by what became of them, in the order they came.
+// tally groups names by their outcome, in the order in which they were added.
 type tally struct {
 	words []string
 	names map[string][]string

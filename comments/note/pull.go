@@ -18,7 +18,7 @@ type Pull struct {
 	Merged bool
 	// PageURL is the page that has the note in full. It may be "".
 	PageURL string
-	// Whole shortens no value, for that page.
+	// Whole turns off the shortening of values, for the web page that shows the note in full.
 	Whole bool
 	// Warnings are about the pull request as a whole, one sentence each.
 	Warnings []string
@@ -33,8 +33,8 @@ type Place struct {
 	Step string
 }
 
-// RenderPull returns the combined note, at most limit code points long. The table comes first in the budget, then the
-// names of what is destroyed or runs code, the approve lines, what each environment has to say, and last the diff.
+// RenderPull returns the combined note, at most limit code points long. The room goes first to the table, then to the
+// names of what is destroyed or runs code, the approve lines, each environment's section, and last the diff.
 func RenderPull(p Pull, limit int) string {
 	if limit < minLimit {
 		return ShortPull(p, limit)
@@ -127,7 +127,7 @@ func (p Pull) affected() []Place {
 	return p.where(func(at Place) bool { return at.Row.Phase != PhaseUnchanged })
 }
 
-// name is inert.
+// name returns the place's name, escaped for Markdown.
 func (at Place) name() string {
 	if at.Report.Member == "" {
 		return Text(at.Report.Env)
@@ -143,7 +143,7 @@ func placeNames(places []Place) string {
 	return andList(names)
 }
 
-// andList joins names that are inert.
+// andList joins escaped names with commas and "and".
 func andList(names []string) string {
 	const shown = 8
 	if rest := len(names) - shown; rest > 1 {

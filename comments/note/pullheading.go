@@ -32,7 +32,7 @@ func PullSummary(p Pull) string {
 	return cut(unmarked(summary))
 }
 
-// lead returns the places in the phase that matters most.
+// lead returns the places in the phase that the heading leads with.
 func (p Pull) lead() []Place {
 	for _, phase := range phases {
 		if places := p.in(phase); len(places) > 0 {
@@ -76,7 +76,7 @@ func (p Pull) heading() string {
 	return p.stateOf(lead)
 }
 
-// stateOf is the state of the first of some places, with those that share it unless all do.
+// stateOf describes the state of the first of the places, and names those that share it unless all do.
 func (p Pull) stateOf(places []Place) string {
 	state := places[0].Row.State
 	same := p.where(func(at Place) bool { return at.Row.State == state })
@@ -86,7 +86,7 @@ func (p Pull) stateOf(places []Place) string {
 	return "in " + placeNames(same) + ", " + state
 }
 
-// totals counts the changes of all environments, and says where something is lost.
+// totals counts the changes of all environments, and says where something is destroyed, replaced or forgotten.
 func (p Pull) totals() string {
 	var sum Counts
 	for _, at := range p.Places {
@@ -110,7 +110,7 @@ func (p Pull) totals() string {
 	return strings.Join(parts, ", ")
 }
 
-// losses counts each kind of loss, with the environments that have it.
+// losses counts the destroys, replacements and forgets, with the environments that have them.
 func (p Pull) losses() string {
 	kinds := []func(Counts) Counts{
 		func(c Counts) Counts { return Counts{Replace: c.Replace} },

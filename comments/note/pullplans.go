@@ -83,7 +83,7 @@ func (p Pull) merged(of func(Place) []nameSet) (all nameSet) {
 	return nonEmpty(all...)
 }
 
-// lossRank puts losses first, and those still to come before those that have happened.
+// lossRank sorts destructive changes first, and those still to come before those that have happened.
 func lossRank(verb string) int {
 	losses := []string{"destroy", "replace", "forget", "destroyed", "replaced", "forgot"}
 	if i := slices.Index(losses, verb); i >= 0 {
@@ -92,7 +92,7 @@ func lossRank(verb string) int {
 	return len(losses)
 }
 
-// origin is a project, and the other merges that some of its changes are from.
+// origin is a workspace project, and the other merges that some of its changes are from.
 type origin struct{ member, from string }
 
 // shownPlans returns the plans that the note shows below its sections. Those at gates are in their sections.
@@ -178,7 +178,8 @@ func (p Pull) partBlock(id origin, part changes.Part, room int) (text string, fo
 
 const differently = ", with different values"
 
-// partLabel says "only" where that is known: before the merge, and once the others are planned.
+// partLabel names the environments that have a part of the diff. It says "only" if that is known: before the merge, and
+// once the others are planned.
 func (p Pull) partLabel(id origin, part changes.Part) string {
 	project := p.where(func(at Place) bool { return at.Report.Member == id.member })
 	having := slices.DeleteFunc(slices.Clone(project), func(at Place) bool { return !slices.Contains(part.Envs, at.Report.Env) })
@@ -199,7 +200,7 @@ func (p Pull) partLabel(id origin, part changes.Part) string {
 	return "**" + label + ":**"
 }
 
-// isException reports whether a change stands out by the places that lack it. A list of all the affected places does not.
+// isException reports whether a change is worth pointing out because some affected places lack it.
 func isException(having, all []Place) bool {
 	if len(having) == 1 {
 		return len(all) > 1
@@ -239,7 +240,7 @@ func (p Pull) lists(plans map[origin][]Place, origins []origin, budget int) stri
 
 func isDenial(f terraform.Finding) bool { return f.Level == terraform.Denied }
 
-// history has what only explains how the pull request got here.
+// history returns the folded parts that only explain how the pull request reached its state.
 func (p Pull) history() []foldedPart {
 	var blocks, before []func() string
 	for _, at := range p.Places {

@@ -140,7 +140,7 @@ func (at Place) rootRows() string {
 	return rows.render(tableRoom)
 }
 
-// denials lists those of the policies, with their output. Whether one is waived depends on the environment.
+// denials lists the policies' denials, with their output. Whether one is waived depends on the environment.
 func (in Input) denials() string {
 	if in.showsOnlyGates() {
 		return ""
@@ -163,7 +163,7 @@ func (in Input) listsLine() bool {
 	return in.combined && in.Report.Stage == report.Plan && in.Ask.SignFlags == ""
 }
 
-// approveBlock has the lines of an open pull request's plans. Those that a review replaces are folded.
+// approveBlock has the approve lines of an open pull request's plans. Those for which a review is enough are folded.
 func (p Pull) approveBlock(budget int) string {
 	asking := p.where(func(at Place) bool {
 		_, asks := AskedLine(at.Input)
@@ -193,7 +193,7 @@ func (p Pull) approveBlock(budget int) string {
 	return text
 }
 
-// typedLines puts as many lines into one block as one comment may have.
+// typedLines puts approve lines into code blocks, each with as many as one comment may have.
 func (p Pull) typedLines(places []Place) (text string) {
 	const perComment = 8
 	for some := range slices.Chunk(places, perComment) {
@@ -219,7 +219,7 @@ func (p Pull) typedLines(places []Place) (text string) {
 	return text
 }
 
-// optionalLines offers the empty plans, unless the review that another plan needs approves them too.
+// optionalLines offers the approve lines of empty plans, unless the review that another plan needs approves them too.
 func (p Pull) optionalLines() string {
 	empty := p.where(func(at Place) bool { return at.hasOptionalApproval() && at.listsLine() })
 	reviewed := slices.ContainsFunc(p.in(PhaseApproval), func(at Place) bool { return at.ByReview })

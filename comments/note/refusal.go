@@ -16,7 +16,7 @@ import (
 // Kind is why a command was not counted or not run.
 type Kind string
 
-// The kinds of refusal people meet in a comment's answer.
+// The kinds of refusal that a reply to a comment can have.
 const (
 	OlderPlan         Kind = "older-plan"          // the digest of an earlier plan
 	UnknownPlan       Kind = "unknown-plan"        // a full digest no plan here has
@@ -69,9 +69,9 @@ const (
 	Internal          Kind = "internal"            // an error of ours; Ref finds it in the log
 )
 
-// Refused is one answer that says no. Fields a kind does not mention are ignored.
+// Refused describes one refused command. Fields that its Kind does not use are ignored.
 type Refused struct {
-	// Central are the server's rules at the gate.
+	// Central are the central rules at the gate.
 	Central []project.CentralRule
 
 	Kind     Kind
@@ -108,8 +108,8 @@ type Problem struct {
 	Next           string
 }
 
-// Refusal is the reply to a command that is refused: what, why, and the one
-// thing to do, with the line to copy where there is one.
+// Refusal returns the reply to a refused command: what was refused, why, and the one thing to do, with a command to
+// copy if there is one.
 func Refusal(r Refused) string {
 	r.Names = here(r.Forge, r.Names)
 	r.Detail = r.Forge.ShortenBy(r.Detail)
@@ -140,7 +140,7 @@ func Refusal(r Refused) string {
 	return b.String()
 }
 
-// bullets lists what the kind is about, one line each.
+// bullets lists the refusal's details, one a line.
 func (r Refused) bullets() string {
 	const shown = 10
 	var bullets []string
@@ -179,7 +179,7 @@ func (p Problem) bullet() string {
 	return s + "\n"
 }
 
-// line is the one to copy, for the kinds whose next step is a command.
+// line returns the command to copy, for the kinds whose next step is one.
 func (r Refused) line() string {
 	if r.Kind == ForkNeedsHead || r.Kind == OtherHead {
 		return "chant plan " + r.Head
@@ -275,7 +275,8 @@ func (r Refused) explain() (what, next string) {
 	return r.explainSystem()
 }
 
-// explainOvertaken keeps the reason, and replaces a step that needs an open pull request.
+// explainOvertaken is explain for a pull request that has been merged meanwhile. It keeps the reason, and replaces a
+// next step that needs an open one.
 func (r Refused) explainOvertaken(reason string) (what, next string) {
 	if r.Kind == NothingWaits {
 		reason = "Not counted: chant read this comment after the merge, and has no plan from before the merge that it can count for."
@@ -283,7 +284,7 @@ func (r Refused) explainOvertaken(reason string) (what, next string) {
 	return reason, "This pull request has been merged since. If its apply waits for an approval, the note has the line to post."
 }
 
-// explainPerson: refusals that depend on who wrote the comment, and how.
+// explainPerson is explain for the refusals that depend on who wrote the comment, and how.
 func (r Refused) explainPerson() (what, next string) {
 	switch r.Kind {
 	case NoReview:
@@ -341,7 +342,7 @@ func (r Refused) explainPerson() (what, next string) {
 	return "", ""
 }
 
-// explainSystem: refusals that come from the state of things.
+// explainSystem is explain for the refusals that depend on the state of the plan or the pull request.
 func (r Refused) explainSystem() (what, next string) {
 	switch r.Kind {
 	case NotDone:
@@ -385,7 +386,8 @@ func (r Refused) explainSystem() (what, next string) {
 	return "An internal error occurred, and chant will retry. Reference " + Inline(r.Ref) + ".", "Wait for the reply. If none comes, give an operator the reference."
 }
 
-// askReviewer names them, because a merged pull request cannot be reviewed.
+// askReviewer names the pull request's reviewers as the ones to ask, because a merged pull request cannot get a new
+// review.
 func (r Refused) askReviewer() string {
 	if len(r.Names) == 0 {
 		return "None of those reviews is valid any more. Open a pull request that changes the same roots, even by a comment, and have it approved and merged."

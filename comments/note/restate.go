@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// approvalMarks returns the hidden lines around the approval in a job's note. They hold the digest,
-// which the plan's own text cannot.
+// approvalMarks returns the hidden lines around the approval in a CI job's note. They contain the plan's digest, so
+// text inside the plan cannot forge them.
 func (in Input) approvalMarks() (open, end string) {
 	if !in.byJob {
 		return "", ""
@@ -31,7 +31,8 @@ func (in Input) approvalMarks() (open, end string) {
 	return in.approvalPrefix() + state + " -->\n", in.approvalPrefix() + "end -->\n"
 }
 
-// onMerge passes a plan job's --apply-on-merge to the jobs that restate its note. Earlier releases wrote onMergeBefore.
+// onMerge is a hidden line that passes a plan job's --apply-on-merge to the jobs that restate its note. onMergeBefore
+// is its form in older notes.
 const (
 	onMerge       = " on-merge"
 	onMergeBefore = "\nThis applies after the merge"
@@ -39,8 +40,8 @@ const (
 
 func (in Input) approvalPrefix() string { return "<!-- chant-approval " + in.Report.Digest.Hex() + " " }
 
-// Restate returns a plan's note with the approval in in.Report, for callers that do not have
-// the plan. in needs only the approval and what the approve line names. Any other note is unchanged.
+// Restate updates the approval in a plan's note from in.Report, for callers that do not have the plan. in needs only
+// the approval and what the approve line names. Any other note is returned unchanged.
 func Restate(body string, in Input) string {
 	in = in.local()
 	in.byJob = true

@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// rootGates returns the gate of all roots that wait in an apply by root, and the gate of each.
+// rootGates returns the gates of an apply in which roots advance separately: the one for all waiting roots, and that of
+// each.
 func rootGates(r report.Report) (all report.Round, each []report.Round) {
 	for _, round := range r.Rounds {
 		switch {
@@ -117,7 +118,7 @@ func stoppedWords(r report.Report) string {
 	return strings.Join(parts, ", ")
 }
 
-// busyWords says which roots wait for another apply, or is "". It is not escaped.
+// busyWords says which roots wait for another apply, or is "". The result is not escaped.
 func busyWords(r report.Report) string {
 	const shown = 3
 	var parts []string
@@ -214,7 +215,7 @@ func closedLine(gate report.Round) string {
 	return "The gate is closed: " + shortenText(strings.TrimSuffix(gate.Reason, "."), 500) + ".\n\n"
 }
 
-// excludedFor returns who may approve none of some waiting roots.
+// excludedFor returns the users who may approve none of the waiting roots.
 func (in Input) excludedFor(roots []string) []string {
 	_, each := rootGates(in.Report)
 	var excluded []string

@@ -22,7 +22,7 @@ type Phase string
 const (
 	PhaseFailed   Phase = "failed"
 	PhaseApproval Phase = "needs-approval"
-	// PhaseHeld waits for a step other than an approval or a retry.
+	// PhaseHeld waits for someone to do something other than approve or retry.
 	PhaseHeld     Phase = "stopped"
 	PhaseApplying Phase = "applying"
 	// PhasePending waits for a plan, for checks, or for a CI job.
@@ -163,7 +163,8 @@ func (in Input) failedState() string {
 	return s
 }
 
-// onlyAwaitsEarlier returns the one wait of a merge whose roots, and those that they depend on, wait only for an earlier environment.
+// onlyAwaitsEarlier reports whether a merge's roots, and those that they depend on, wait only for an earlier
+// environment, and returns that wait.
 func (in Input) onlyAwaitsEarlier() (first record.Stop, only bool) {
 	if in.Report.Status != report.Waiting || in.Progress != "" || in.Story.OnlyBlocked {
 		return first, false
@@ -260,7 +261,7 @@ func (c Counts) plus(other Counts) Counts {
 
 func (c Counts) lost() int { return c.Replace + c.Destroy + c.Forget }
 
-// words returns the counts of what stays, and of what is lost.
+// words returns the counts as phrases, with the destructive changes separate from the others.
 func (c Counts) words(applied bool) (others, losses []string) {
 	add := func(list []string, n int, planned, done string) []string {
 		switch {

@@ -14,8 +14,7 @@ import (
 // sharedRoom bounds the table of groups, in code points.
 const sharedRoom = 6_000
 
-// shared are the groups of members that take the same change. It is empty if the note lists
-// members one by one.
+// shared are the sets of members whose plans make the same change. It is empty if the note lists members one by one.
 type shared []summary.Group
 
 // table has one short row for each group. The folded lists have the rest.
@@ -88,7 +87,7 @@ func (groups shared) examplesFirst(doc *changeset.Document) *changeset.Document 
 	return &changeset.Document{Entries: entries}
 }
 
-// folded is the table as a folded part, in blocks that each have the header.
+// folded returns the table as a folded part, in blocks that each have the header.
 func (s rowSet) folded(title string) foldedPart {
 	const perBlock = 50
 	blocks := slices.Collect(slices.Chunk(s.rows, perBlock))

@@ -15,7 +15,7 @@ import (
 type ShownPlan struct {
 	Digest     digest.Digest
 	Head, Base string
-	// Sources is the hash of the plan's sources and evidence. Earlier releases did not write it.
+	// Sources is the hash of the plan's sources and evidence. It is empty in old notes.
 	Sources string
 	// After is the Unix time, by the forge's clock, of the last command written before the note
 	// showed this plan. It is Unordered in a server's note.
@@ -36,7 +36,7 @@ func (p ShownPlan) line() string {
 	return strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources)) + " -->"
 }
 
-// withShown puts the hidden lines directly below the marker, where no foreign text can be.
+// withShown puts the hidden lines directly below the marker, where no untrusted text can be.
 func (in Input) withShown() Input {
 	lines := []string{in.Marker}
 	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {

@@ -29,16 +29,15 @@ const (
 	MaxContext     = 255
 )
 
-// Status is the commit status of a report: the decision stands in the first 60
-// characters, and the description has at most MaxDescription.
-// A report that says neither done, refused nor waiting is pending.
+// Status returns the commit status of a report. The verdict is within the first 60 characters of the description, which
+// has at most MaxDescription. A report that is neither done, refused nor waiting is pending.
 func Status(r report.Report) (state, description string) {
 	state, description = decide(r)
 	return state, cut(description)
 }
 
-// BlockingStatus is the status of a plan whose env declares blockMerge: pending
-// until an approval stands for its digest. nothingDue as in Input.
+// BlockingStatus is Status for an environment with blockMerge: it is pending until the plan is approved. nothingDue is
+// as in Input.
 func BlockingStatus(r report.Report, nothingDue bool) (state, description string) {
 	if r.Stage != report.Plan || r.Status != report.Planned || r.Approval.Status == report.Approved || nothingDue {
 		return Status(r)
@@ -60,7 +59,7 @@ func StatusOf(in Input, blocking bool) (state, description string) {
 	return WithObstacles(in, state, description)
 }
 
-// WithObstacles puts first in a status what its note waits for besides an approval.
+// WithObstacles starts a status with what its note waits for besides an approval.
 func WithObstacles(in Input, state, description string) (newState, newDescription string) {
 	in = in.local()
 	policies, owners := in.lacking()
@@ -155,7 +154,7 @@ func decide(r report.Report) (state, description string) {
 	return PendingStatus(stageWord(r.Stage), awaited)
 }
 
-// weight is what a plan does: members, changes, and what is lost.
+// weight counts a plan's members and changes, including the destructive ones.
 func weight(r report.Report) string {
 	t := changes.Count(r.ChangeSet)
 	s := fmt.Sprintf("%s, %s to change, %d to destroy or replace", plural(len(r.Members), unit(r.ChangeSet)), plural(t.Create+t.Update+t.Replace, "resource"), t.Delete+t.Replace)
@@ -258,7 +257,7 @@ func waitingStatus(r report.Report) string {
 	return "waits for approval at " + r.Gate + planSuffix(r)
 }
 
-// WithHint ends a description in what to do about it, which is never cut off.
+// WithHint appends the next step to a description. If the result is too long, only the description is cut.
 func WithHint(description, hint string) string {
 	hint = "; " + hint
 	s, room := []rune(oneLineOf(description)), MaxDescription-utf8.RuneCountInString(hint)
@@ -270,8 +269,7 @@ func WithHint(description, hint string) string {
 
 func oneLineOf(s string) string { return strings.Join(strings.Fields(visible(redact.Text(s))), " ") }
 
-// Description makes any text the description of a status: one inert line of at
-// most MaxDescription code points.
+// Description turns any text into the description of a status: one safe line of at most MaxDescription code points.
 func Description(s string) string { return cut(s) }
 
 // cut makes a description one line of at most MaxDescription code points, never

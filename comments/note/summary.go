@@ -27,7 +27,7 @@ func (s section) count(n int) string {
 	return fmt.Sprintf("%d %s", n, s.many)
 }
 
-// style makes foreign text inert for one medium.
+// style escapes untrusted text for one medium: Markdown or a terminal.
 type style struct {
 	name, sentence func(string) string
 	group          func(title, units string, lines []string) string

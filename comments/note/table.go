@@ -53,8 +53,8 @@ func (s rowSet) render(budget int) string {
 	return s.header + strings.Join(s.rows[:kept], "") + closing(len(s.rows)-kept)
 }
 
-// manyIdle is from how many on members without a change are folded away: of an estate
-// of hundreds a change reaches, few change.
+// manyIdle is the number of unchanged members from which they are folded. A change may plan hundreds of roots and alter
+// only a few.
 const manyIdle = 6
 
 // memberRows is a row for each member. It folds members without a change, if they are many, and
@@ -129,7 +129,7 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 	return set, []foldedPart{idlePart(without, set.noun), repeated.folded(title)}
 }
 
-// isIdle tells that nothing of a member changes, and nothing is to be said of it.
+// isIdle reports whether a member has no changes and nothing to remark on.
 func isIdle(r report.Report, m report.Member) bool {
 	if m.PlanDigest == nil || m.Counts != (report.Counts{}) || len(m.UnknownInputs) > 0 || holeRemark(r, m) != "" {
 		return false
@@ -157,8 +157,7 @@ func idlePart(idle []report.Member, noun string) foldedPart {
 	}
 }
 
-// statusOf is a member's status in an apply; one that had nothing to apply was not
-// changed by it.
+// statusOf returns a member's status in an apply. One that had nothing to apply is not shown as applied.
 func statusOf(r report.Report, m report.Member) string {
 	if c, ok := coverOf(r, m); ok && c.Status == report.NothingDue && m.Status == report.MemberApplied {
 		return "unchanged"
@@ -169,8 +168,8 @@ func statusOf(r report.Report, m report.Member) string {
 	return statusWord(m.Status)
 }
 
-// countCells shows "?" where inputs were unknown: the counts would be a guess. What was
-// planned again for a round or a wave has the counts of that.
+// countCells returns a member's counts, with "?" if its inputs were unknown. For a member that was planned again in a
+// round or a wave, they are those of that plan.
 func countCells(in Input, m report.Member) string {
 	if later, asked := in.Report.LaterOf(m); asked {
 		if plan, ok := in.askedAt(later.Gate, digest.Digest{}); ok {
@@ -233,8 +232,8 @@ func remarks(in Input, m report.Member) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "; ")
 }
 
-// decidedRemark says who let a member apply, or why nobody did: its round or wave,
-// else the coverage.
+// decidedRemark says who let a member apply, or why nobody did. A round or wave takes precedence over the approvals of
+// merges.
 func decidedRemark(in Input, m report.Member) string {
 	r := in.Report
 	later, asked := r.LaterOf(m)
@@ -349,8 +348,7 @@ func holeRemark(r report.Report, m report.Member) string {
 // fewOthers is how many members of its group a row names.
 const fewOthers = 3
 
-// groupRemark names the few that a member is planned with; the groups' own rows name
-// many.
+// groupRemark names the other members of a member's group if they are few. The table of groups names the rest.
 func groupRemark(r report.Report, m report.Member) string {
 	for _, g := range r.Groups {
 		if !slices.Contains(g.Members, m.Member) {

@@ -10,8 +10,8 @@ var (
 
 const approvedBlock = "Approved by .* To revoke, comment .*\n"
 
-// restateUnmarked is Restate for a note without hidden lines around its approval. A server writes such notes, and so did
-// the jobs of the first releases. Left unchanged, the note and its status would still say "approved" after a revocation.
+// restateUnmarked is Restate for a note without hidden lines around its approval, as a server writes. Left unchanged,
+// the note and its status would still say "approved" after a revocation.
 func restateUnmarked(body string, in Input) string {
 	r := in.Report
 	// The note's own line may have a hash and the flags of a signed gate.

@@ -26,7 +26,7 @@ func (in Input) undecided() string {
 	return ""
 }
 
-// undecidedStep is the next step while that is so.
+// undecidedStep is the next step while Undecided is true.
 func (in Input) undecidedStep() string {
 	if len(in.Applying) == 0 {
 		return "Wait for the new plan."
@@ -88,7 +88,7 @@ func uncoveredReason(c report.Cover) string {
 	return shortenText(c.Reason, 800)
 }
 
-// approvalLimits says how an approval relates to a plan that it covers.
+// approvalLimits says how an approval of an earlier plan relates to the current one, which it covers.
 func approvalLimits(r report.Report) string {
 	switch a := r.Approval; {
 	case a.NotStored:

@@ -19,7 +19,7 @@ func plural(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// sha shows a commit short and inert.
+// sha abbreviates a commit ID, escaped for Markdown.
 func sha(s string) string {
 	if len(s) > 12 {
 		s = s[:12]
@@ -35,7 +35,8 @@ func (in Input) prName(n int) string {
 	return fmt.Sprintf("#%d", n)
 }
 
-// unit is the noun for a plan's members. A root that did not plan has chant's own lexicon.
+// unit returns the noun for a plan's members: "root" if all are Terraform roots, and otherwise "member". A root that
+// could not be planned has the lexicon "chant".
 func unit(doc *changeset.Document) string {
 	if doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool {
 		unplanned := m.Lexicon == "chant" && (m.Status == changeset.Failed || len(m.Holes) > 0)
@@ -46,8 +47,7 @@ func unit(doc *changeset.Document) string {
 	return "root"
 }
 
-// cancelledBy says who cancelled a run, or is "". The report of an earlier release has that only at the
-// start of its message.
+// cancelledBy says who cancelled a run, or is "". Old reports have that only at the start of their message.
 func cancelledBy(r report.Report) string {
 	if r.Cancelled != "" || !strings.HasPrefix(r.Message, "cancelled by ") {
 		return r.Cancelled
@@ -78,7 +78,7 @@ func wasCancelled(r report.Report, m report.Member) bool {
 	return m.Cause == record.Cancelled || by != "" && strings.Contains(m.Error, by)
 }
 
-// nameList shows foreign names, the first few of many.
+// nameList shows the first few of some untrusted names, escaped.
 func nameList(names []string, shown int) string {
 	parts := make([]string, 0, shown+1)
 	for _, n := range names[:min(len(names), shown)] {
@@ -102,7 +102,7 @@ func handles(names []string) []string {
 	return out
 }
 
-// people shows principals; those of another host keep it.
+// people formats principals for display. Those of another forge keep their host.
 func people(principals []string) []string {
 	out := make([]string, len(principals))
 	for i, p := range principals {
@@ -133,8 +133,8 @@ func count(r report.Report, s report.MemberStatus) int {
 	return n
 }
 
-// waitingMembers counts those that read what is not there yet; none of them does once
-// its round or wave was asked for, or all is applied.
+// waitingMembers counts the members that wait for an output. One no longer does once its round or wave has been
+// planned, or everything has applied.
 func waitingMembers(r report.Report) int {
 	n := 0
 	for _, m := range r.Members {
@@ -144,7 +144,7 @@ func waitingMembers(r report.Report) int {
 	return n
 }
 
-// since is how a digest is named when it is not the one to copy.
+// shortDigest abbreviates a digest that is only mentioned, and not to be copied.
 func shortDigest(s string) string {
 	if s == "" {
 		return "none"

@@ -86,26 +86,26 @@ var composed = []mutant{
 	},
 	{
 		name: "shape: a stand-in stays known", function: "NewShape",
-		old: "if holds(a.After, standIns) {", new: "if false {", killers: "./engine/cover",
+		old: "if hasStandIn(a.After, standIns) {", new: "if false {", killers: "./engine/cover",
 	},
 	{
 		name: "shape: what the stand-in made is kept", function: "NewShape",
-		old: "a.After, a.Unknown = digest.Value{}, true", new: "a.Unknown = true", killers: "./engine/cover",
+		old: "a.After = digest.Value{}", new: "", killers: "./engine/cover",
 	},
 	{
 		name: "shape: an address may follow from the stand-in", function: "NewShape",
-		old: `if at := reached(e, standIns); at != "" {`, new: `if at := reached(e, standIns); at == "?" {`, killers: "./engine/cover",
+		old: `if at := partWithStandIn(e, standIns); at != "" {`, new: `if at := partWithStandIn(e, standIns); at == "?" {`, killers: "./engine/cover",
 	},
 	{
-		name: "shape: the path of an attribute may follow from the stand-in", function: "reached",
-		old: "holdsText(standIns, a.Path) || ", new: "", killers: "./engine/cover",
+		name: "shape: the path of an attribute may follow from the stand-in", function: "partWithStandIn",
+		old: "textHasStandIn(standIns, a.Path) || ", new: "", killers: "./engine/cover",
 	},
 	{
-		name: "shape: a stand-in in a key stays known", function: "holds",
-		old: " || holdsText(standIns, v.Keys()...)", new: "", killers: "./engine/cover",
+		name: "shape: a stand-in in a key stays known", function: "hasStandIn",
+		old: " || textHasStandIn(standIns, v.Keys()...)", new: "", killers: "./engine/cover",
 	},
 	{
-		name: "shape: the planner's digest is kept", function: "stamp",
+		name: "shape: the planner's digest is kept", function: "setDigest",
 		old: "s.Member.PlanDigest = &d", new: "_ = d", killers: "./engine/cover ./engine/drivers/drivertest",
 	},
 	{

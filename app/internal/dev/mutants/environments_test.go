@@ -6,7 +6,7 @@ package mutants
 var environments = []mutant{
 	{
 		name: "environment: its contents come from the tip", function: "WithContents",
-		old: "p.Env.Components, p.Env.Vars = own.Components, own.Vars", new: "", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
+		old: "p.Env.Components = own.Components\np.Env.Vars = own.Vars", new: "", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: a merge is recorded with the tip's contents", function: "planCommit",
@@ -74,7 +74,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a fast-forward hides unrecorded merges", function: "mayHideMerges",
-		old: "return l.merged &&", new: "return false &&", killers: "./app/internal/e2e/scenarios", run: "TestFastForwardAfterAnUpdate/a_merge_becomes.*/job",
+		old: "fastForward := l.merged &&", new: "fastForward := false &&", killers: "./app/internal/e2e/scenarios", run: "TestFastForwardAfterAnUpdate/a_merge_becomes.*/job",
 	},
 	{
 		name: "environment: any list of approvers is as strict", function: "widerApprovers",

@@ -18,15 +18,15 @@ var gates = []mutant{
 	},
 	{
 		name: "the env of an approval is dropped", function: "concerns",
-		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./engine/gate",
+		old: `return r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./engine/gate",
 	},
 	{
 		name: "an approval without an env counts in every env", function: "concerns",
-		old: `|| r.Environment == "" && q.OnlyEnv`, new: `|| r.Environment == ""`, killers: "./engine/gate",
+		old: `r.Environment == "" && q.OnlyEnv`, new: `r.Environment == ""`, killers: "./engine/gate",
 	},
 	{
-		name: "a revocation without an env voids nothing", function: "standingFact",
-		old: `r.Environment != "" && r.Environment != env {`, new: "r.Environment != env {", killers: "./engine/gate",
+		name: "a revocation without an env voids nothing", function: "lastVoiding",
+		old: "!r.voids(op, gate, env)", new: "!r.voids(op, gate, env) || r.Environment != env", killers: "./engine/gate",
 	},
 	{
 		name: "an agent approves", function: "inadmissible",
@@ -42,7 +42,7 @@ var gates = []mutant{
 	},
 	{
 		name: "one key makes a quorum", function: "supporters",
-		old: `b.key != "" && slices`, new: `b.key == "-" && slices`, killers: "./engine/gate",
+		old: " || b.signedByOneOf(keys)", new: "", killers: "./engine/gate",
 	},
 	{
 		name: "approvals of different sources add up", function: "supporters",
@@ -62,7 +62,7 @@ var gates = []mutant{
 	},
 	{
 		name: "a digest left out opens the gate", function: "matches",
-		old: "return q.AnyPlan && q.Digest.IsZero() ||", new: "return q.Digest.IsZero() ||", killers: "./engine/gate",
+		old: "return q.AnyPlan", new: "return true", killers: "./engine/gate",
 	},
 	{
 		name: "a rule for a gate leaves its rounds open", function: "gateSuffix",
@@ -77,7 +77,7 @@ var gates = []mutant{
 		old: "q.Rule = rule", new: "q.Rule, _ = project.ApprovalRule{}, rule", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
 	},
 	{
-		name: "a round or a wave is approved by hand under a rule that nobody checked", function: "allowed",
+		name: "a round or a wave is approved by hand under a rule that nobody checked", function: "checkApprover",
 		old: "&& in.Sign == nil &&", new: "&& in.Sign == nil && e.Gate == a.Gate &&", killers: "./app/internal/stages/applying ./app/internal/stages/approving", run: "TestIdentity",
 	},
 }
@@ -118,7 +118,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "an unknown source equals another", function: "sameSource",
-		old: "then.source != \"\" &&", new: "", killers: "./engine/cover",
+		old: `if then.source == "" {`, new: "if false {", killers: "./engine/cover",
 	},
 	{
 		name: "under another source a provisioner is passed over", function: "runsCode",
@@ -166,7 +166,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "clause 7: another action", function: "uncoveredChange",
-		old: "case then.Action != now.Action && !half:", new: "case false:", killers: "./engine/cover",
+		old: "case then.Action != now.Action && !secondHalf:", new: "case false:", killers: "./engine/cover",
 	},
 	{
 		name: "clause 7: an import", function: "uncoveredChange",
@@ -174,7 +174,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "clause 7: a harsher disruption", function: "uncoveredChange",
-		old: "case !half && rank(now.Disruption) > rank(then.Disruption):", new: "case false:", killers: "./engine/cover",
+		old: "case !secondHalf && disruptionRank(now.Disruption) > disruptionRank(then.Disruption):", new: "case false:", killers: "./engine/cover",
 	},
 	{
 		name: "clause 7: another region", function: "uncoveredChange",
@@ -182,7 +182,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "clause 7: an attribute the approved plan did not write", function: "uncoveredAttributes",
-		old: "case !approved.written && (!half || approved.path == \"\"):", new: "case !approved.written:\ncontinue\ncase false:", killers: "./engine/cover",
+		old: "case !approved.written && !retainedByReplacement:", new: "case !approved.written:\ncontinue\ncase false && retainedByReplacement:", killers: "./engine/cover",
 	},
 	{
 		name: "clause 7: a value that was not seen", function: "otherSensitivity",
@@ -246,11 +246,11 @@ var coverage = []mutant{
 	},
 	{
 		name: "a replacement writes what the approved one retained", function: "uncoveredAttributes",
-		old: "(!half || approved.path == \"\")", new: "approved.path == \"\"", killers: "./engine/cover",
+		old: `secondHalf && approved.path != ""`, new: `approved.path != ""`, killers: "./engine/cover",
 	},
 	{
 		name: "clause 8: a new action", function: "otherAction",
-		old: "return s.Address == effect.Address &&", new: "return true || s.Address == effect.Address &&", killers: "./engine/cover",
+		old: "return sameAction &&", new: "return true || sameAction &&", killers: "./engine/cover",
 	},
 	{
 		name: "a merge that was revoked hides nothing", function: "objection",
@@ -258,7 +258,7 @@ var coverage = []mutant{
 	},
 	{
 		name: "the first merge that planned a member covers it", function: "decideMember",
-		old: "|| !m.AtGate && !then.idle() {", new: "{", killers: "./engine/cover",
+		old: "if !m.AtGate && !then.idle() {", new: "if false {", killers: "./engine/cover",
 	},
 	{
 		name: "a merge that cannot be read is passed over", function: "byMember",
@@ -310,7 +310,7 @@ var fences = []mutant{
 var played = []mutant{
 	{
 		name: "played: the env of an approval is dropped", function: "concerns",
-		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
+		old: `return r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: the source is dropped", function: "approvesSource",

@@ -6,10 +6,10 @@ const overlaps = "TestOnlyApprovedCodeApplies|TestAnOvertakenGateCounts|TestAuth
 
 // overlapping break the rules that matter once merges overlap.
 var overlapping = []mutant{
-	{name: "a replacement covers a destroy", function: "remainder", old: `now.Action == changeset.Delete && now.Deposed != ""`, new: "now.Action == changeset.Delete", killers: "./engine/cover"},
-	{name: "half a replacement needs no attempt", function: "remainder", old: "|| !then.attempted", new: "", killers: "./engine/cover"},
+	{name: "a replacement covers a destroy", function: "finishesReplacement", old: `now.Action == changeset.Delete && now.Deposed != ""`, new: "now.Action == changeset.Delete", killers: "./engine/cover"},
+	{name: "half a replacement needs no attempt", function: "finishesReplacement", old: "|| !then.attempted", new: "", killers: "./engine/cover"},
 	{name: "an old approval covers the destroy of any object", function: "otherObject", old: `if approved == "" && now.object != "" &&`, new: "if false &&", killers: "./engine/cover"},
-	{name: "an old approval covers any known part", function: "uncoveredAttributes", old: "case now.hasEvidence && !then.hasEvidence &&", new: "case false &&", killers: "./engine/cover"},
+	{name: "an old approval covers any known part", function: "uncoveredAttributes", old: ":= now.hasEvidence && !then.hasEvidence", new: ":= false", killers: "./engine/cover"},
 	{name: "a create may drop a value", function: "uncoveredAttributes", old: "if now.Action != changeset.Create {", new: "if true {", killers: "./engine/cover"},
 	{name: "one unknown leaf covers a whole attribute", function: "covers", old: "case v.isUnknown():", new: "case countUnknown(v.unknown) > 0:", killers: "./engine/cover"},
 	{name: "any list is a set", function: "coversAsSet", old: "countUnknown(now.unknown) >= countUnknown(v.unknown) ||", new: "", killers: "./engine/cover"},

@@ -5,7 +5,7 @@ package mutants
 // ruled break policies and owners.
 var ruled = []mutant{
 	{name: "one owner counts twice", function: "endorsements", old: "slices.ContainsFunc(given, byThem)", new: "slices.ContainsFunc(given[:0], byThem)", killers: "./engine/gate"},
-	{name: "an owner approves another plan of the root", function: "saw", old: "then.Fingerprint == n.Fingerprint", new: "then.Member == n.Member", killers: "./engine/gate"},
+	{name: "an owner approves another plan of the root", function: "givenForNeed", old: "then.Fingerprint == n.Fingerprint", new: "then.Member == n.Member", killers: "./engine/gate"},
 	{name: "a waiver is for every finding", function: "MayMeet", old: "r.Waives != n.Finding", new: `r.Waives == ""`, killers: "./engine/gate"},
 	{name: "a revoked waiver counts at another gate", function: "relatedActs", old: "l.Timestamp >= r.Timestamp", new: "false", killers: "./engine/gate"},
 	{name: "roots of two credentials entries are grouped", function: "settle", old: "&& g.sameCredentials(i, j)", new: "", killers: "./engine/compose"},
@@ -14,7 +14,7 @@ var ruled = []mutant{
 	{name: "an owner counts for their own merge", function: "meet", old: `n.NotBy == ""`, new: "true", killers: "./engine/gate"},
 	{name: "a new root has no past", function: "Adopt", old: "len(commits) == 0", new: "true", killers: "./app/internal/e2e/stages", run: "TestARootCarriesWhatItBeginsToUse"},
 	{name: "dev may roll a setting back", function: "inSettings", old: "len(restored) > 0", new: "false", killers: "./app/internal/e2e/stages", run: "TestSettingsThatAnEarlierEnvironmentDrops"},
-	{name: "a merge approves in any environment", function: "ineligible", old: "!q.Rule.MergeApproves", new: "false", killers: "./engine/gate"},
+	{name: "a merge approves in any environment", function: "ineligible", old: "q.Rule.MergeApproves", new: "true", killers: "./engine/gate"},
 	{name: "a changed file needs no owner", function: "needsOf", old: "p.ChangedInputs(m.Member)", new: "nil", killers: "./engine/gate"},
 	{name: "a later merge stands in for the owner of a file", function: "AsksFor", old: "slices.Equal(asked.Owners, n.Owners)", new: "true", killers: "./engine/rootstate"},
 	{name: "an earlier gate stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Index(r.Commits, p.Commit) > at", new: "false", killers: "./engine/rootstate"},
