@@ -41,7 +41,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 			state.Planning = v.Plan.ID == 0 && v.Note.LogURL != ""
 			state.Gate = pullview.AskedGate(v.Note)
 		}
-		states = append(states, state)
+		states = append(states, state.Completed()) // as it will be read, for the comparison below
 	}
 	for _, old := range before {
 		if _, found := pullview.StateAt(states, old.Env, old.Member); !found {

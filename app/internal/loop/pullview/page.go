@@ -107,7 +107,7 @@ func approvalEvent(row note.Row) string {
 
 func (v View) eventsSince(last PullState, toldApproval string, open bool, now time.Time) (events []Event) {
 	row := v.Row
-	was := last.Row
+	sameRow := !last.RowInferred && row.State == last.Row.State && row.Phase == last.Row.Phase
 	switch {
 	case v.Finalized || row.Phase == note.PhaseUnchanged:
 		return nil
@@ -120,7 +120,7 @@ func (v View) eventsSince(last PullState, toldApproval string, open bool, now ti
 	case open && v.Plan.ID == 0: // the next plan shows whether its approvals still count
 	case open && approvalEvent(row) != toldApproval:
 		events = append(events, Event{At: now, Text: approvalEvent(row)})
-	case open || v.Standing.State == "" || row.State == was.State && row.Phase == was.Phase:
+	case open || v.Standing.State == "" || sameRow:
 	case row.Phase == note.PhaseApplied:
 		events = append(events, Event{At: cmp.Or(v.AppliedAt, now).UTC(), Text: "applied: " + row.ChangesText() + approvedBy(row)})
 	case row.Phase.NeedsPerson() || v.Done:

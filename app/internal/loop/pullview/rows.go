@@ -46,35 +46,13 @@ func (v View) WithRow(before []PullState) View {
 	if !v.isDeclared() {
 		v.Row.After = last.Row.After
 	}
-	stored := RowOf(last)
-	samePhase := stored.Phase == v.Row.Phase
+	samePhase := last.Row.Phase == v.Row.Phase
 	repeats := v.IsSettled(before) && samePhase
-	storedSaysMore := last.Row.Phase != "" || !samePhase // a row that RowOf makes up has only its phase
+	storedSaysMore := !last.RowInferred || !samePhase
 	if found && (v.Finalized || repeats) && storedSaysMore {
-		v.Row = stored
+		v.Row = last.Row
 	}
 	return v
-}
-
-// RowOf returns the row of a stored state. Earlier releases stored only its words.
-func RowOf(s PullState) note.Row {
-	if s.Row.Phase != "" {
-		return s.Row
-	}
-	row := note.Row{Phase: note.PhasePending, State: note.Text(s.Verdict)}
-	switch result := resultOf(s); {
-	case s.Status == NothingToApply, strings.HasPrefix(s.Status, "nothing to plan"):
-		row.Phase = note.PhaseUnchanged
-	case s.Done && result == mergestatus.Applied:
-		row.Phase = note.PhaseApplied
-	case s.Done && result == mergestatus.Superseded:
-		row.Phase = note.PhaseSuperseded
-	case s.Done:
-		row.Phase = note.PhaseEnded
-	case s.Gate.Approve != "":
-		row.Phase = note.PhaseApproval
-	}
-	return row
 }
 
 // phase returns the phase of the view's row, or "" if that follows from the plan of an open pull request.
@@ -191,7 +169,7 @@ func Results(views []View, before []PullState) []PullState {
 // Places returns the sections of a combined note. The views must have their rows.
 func Places(views []View, before []PullState) (places []note.Place) {
 	for _, s := range Results(views, before) {
-		places = append(places, rowOnly(s.Env, s.Member, RowOf(s)))
+		places = append(places, rowOnly(s.Env, s.Member, s.Row))
 	}
 	for _, v := range Shown(views, before) {
 		at := note.Place{Input: v.rowNote(), Row: v.Row}

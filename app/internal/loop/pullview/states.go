@@ -1,11 +1,9 @@
 package pullview
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
@@ -51,15 +49,16 @@ type PullState struct {
 	Former     bool   `json:"former,omitempty"`
 	Superseded bool   `json:"superseded,omitempty"`
 	Execution  string `json:"execution,omitempty"`
-	// Result is the state of its merge. Earlier releases did not store it.
+	// Result is the state of its merge.
 	Result mergestatus.State `json:"result,omitempty"`
 	// Unconfirmed reports that the result is from after someone else edited the ledger, so it is not final.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Resumable reports that `chant apply` on the pull request would resume its roots.
-	Resumable bool `json:"resumable,omitempty"`
-	// Row is zero in a state that an earlier release stored; see RowOf.
-	Row      note.Row         `json:"row,omitzero"`
-	Combined project.Combined `json:"combined,omitzero"`
+	Resumable bool     `json:"resumable,omitempty"`
+	Row       note.Row `json:"row,omitzero"`
+	// RowInferred reports that Row was never published, and has only a phase and the verdict.
+	RowInferred bool             `json:"rowInferred,omitempty"`
+	Combined    project.Combined `json:"combined,omitzero"`
 
 	Title    string   `json:"title,omitempty"`
 	Author   string   `json:"author,omitempty"`
@@ -127,28 +126,7 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
 // isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
-func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() && !s.Unconfirmed }
-
-func resultOf(s PullState) mergestatus.State { return cmp.Or(s.Result, resultOfRelease(s)) }
-
-// resultOfRelease derives the result from the status text, for a state that was stored without one.
-func resultOfRelease(s PullState) mergestatus.State {
-	switch {
-	case strings.HasPrefix(s.Status, "applied"), s.Status == NothingToApply && s.RunID != 0:
-		return mergestatus.Applied
-	case strings.HasPrefix(s.Status, "left out: "):
-		return mergestatus.LeftOut
-	case IsSuperseded(s):
-		return mergestatus.Superseded
-	}
-	return ""
-}
-
-// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
-// earlier release stored says so only in its status.
-func IsSuperseded(s PullState) bool {
-	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
-}
+func isFinal(s PullState) bool { return s.finished() && s.Result.Final() && !s.Unconfirmed }
 
 // UnlessEnded marks a view as Finalized if its pull request has already been shown as finished in that place.
 func (v View) UnlessEnded(states []PullState) View {

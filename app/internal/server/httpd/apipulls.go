@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/sql/store"
@@ -43,7 +42,7 @@ func (h *apiHandlers) apiPullOf(p storedPull) api.PullDetail {
 		Summary: plain(p.page.Heading), Next: note.Plain(p.page.Step), PageURL: h.options.URL(hosting.PullPath(p.repo.Key(), p.number)), Timeline: []api.Event{},
 	}
 	for _, state := range p.states {
-		row := pullview.RowOf(state)
+		row := state.Row
 		env := api.PullEnv{
 			Env: note.Plain(state.Env), Member: note.Plain(state.Member), Phase: string(row.Phase), State: plain(row.State),
 			ApprovedBy: apiNames(strings.Fields(row.ApprovedBy)), RunID: state.RunID, URL: row.URL,

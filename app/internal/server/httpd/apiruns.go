@@ -42,7 +42,7 @@ func (h *apiHandlers) apiRunsOf(ctx context.Context, runs []storage.ListedRun, r
 	for i, run := range runs {
 		lines[i] = lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))
 	}
-	changes, err := h.catalog.changesOf(ctx, runs)
+	changes, err := h.catalog.facts.Changes(ctx, runs)
 	err = errors.Join(err, links.fill(ctx, h.facts))
 	items := make([]api.Run, len(runs))
 	for i, run := range runs {
@@ -72,7 +72,7 @@ func (h *apiHandlers) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, erro
 	if err != nil {
 		return api.RunDetail{}, err
 	}
-	listed := storage.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: storage.Summary(kept)}
+	listed := storage.Listed(row, kept)
 	runs, err := h.apiRunsOf(r.Context(), []storage.ListedRun{listed}, map[string]store.Repo{row.RepoKey: repo}, map[store.RunTarget]int64{row.RunTarget: newest.ID})
 	rep := reportOf(kept)
 	markRunning(rep, kept.Apply.Passes())

@@ -1,8 +1,6 @@
 package httpd
 
 import (
-	"strings"
-
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/comments/note"
@@ -12,9 +10,9 @@ import (
 // cancelled is a status of pages only. Reports and summaries store a cancel as a failure.
 const cancelled = "cancelled"
 
-// statusOf returns the status to show. A summary of an earlier version has a cancel only in its verdict.
+// statusOf returns the status to show.
 func statusOf(s storage.RunSummary) string {
-	if s.Cancelled || strings.HasPrefix(strings.TrimPrefix(s.Verdict, "drift correction: "), "cancelled by ") {
+	if s.Cancelled {
 		return cancelled
 	}
 	return s.Status

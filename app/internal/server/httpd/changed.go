@@ -1,13 +1,8 @@
 package httpd
 
 import (
-	"cmp"
-	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -19,24 +14,6 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
-
-// changesOf returns what runs changed, by ID. It reads the state only of those that are running, or
-// that an earlier version stored.
-func (c *catalog) changesOf(ctx context.Context, runs []storage.ListedRun) (map[int64]changelog.Roots, error) {
-	all := map[int64]changelog.Roots{}
-	var missing []int64
-	for _, run := range runs {
-		var stored changelog.Stored
-		if err := json.Unmarshal([]byte(cmp.Or(run.Summary, "{}")), &stored); err != nil {
-			return nil, fmt.Errorf("summary of run %d: %w", run.ID, err)
-		}
-		all[run.ID] = stored.Changed
-		if stored.Changed == nil {
-			missing = append(missing, run.ID)
-		}
-	}
-	return all, c.facts.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
-}
 
 // hidesChanges reports whether a run's status fails to say that it changed something.
 func hidesChanges(status string) bool {

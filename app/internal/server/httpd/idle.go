@@ -1,11 +1,9 @@
 package httpd
 
 import (
-	"encoding/json"
 	"net/http"
 
 	"github.com/chant-bot/chant/app/internal/server/storage"
-	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -24,9 +22,8 @@ func isIdle(run storage.ListedRun, newest int64) bool {
 	if status != string(report.Nothing) && status != "superseded" {
 		return false
 	}
-	var stored changelog.Stored
-	if json.Unmarshal([]byte(run.Summary), &stored) != nil || stored.Changed == nil { // an earlier version did not say
+	if run.Changed == nil {
 		return status == string(report.Nothing)
 	}
-	return len(stored.Changed) == 0
+	return len(run.Changed) == 0
 }

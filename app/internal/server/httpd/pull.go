@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// storedPull is what reconciliation last stored of a pull request. Earlier releases stored no page.
+// storedPull is what reconciliation last stored of a pull request. Its page may be empty.
 type storedPull struct {
 	repo   store.Repo
 	number int
@@ -70,7 +70,7 @@ func (h *pullPages) pull(r *http.Request) (pages.Page, error) {
 		Branch: p.states[0].BaseBranch, Status: string(p.status()), Note: p.page.Note, Timeline: timelineOf(p.page.Events),
 	}
 	page := pages.PullRequest{Frame: h.out.frame(r, strings.TrimSpace("#"+strconv.Itoa(number)+" "+view.Title), "home"), View: view}
-	if slices.ContainsFunc(p.states, func(state pullview.PullState) bool { return isMoving(pullview.RowOf(state).Phase) }) || requested(r) != "" {
+	if slices.ContainsFunc(p.states, func(state pullview.PullState) bool { return isMoving(state.Row.Phase) }) || requested(r) != "" {
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
@@ -97,7 +97,7 @@ func (h *pullPages) addPullActions(r *http.Request, page *pages.PullRequest, p s
 	}
 	var stopped []string
 	for _, state := range p.states {
-		row, name := pullview.RowOf(state), pullview.NameOf(state.Env, state.Member)
+		row, name := state.Row, pullview.NameOf(state.Env, state.Member)
 		i := slices.IndexFunc(newest, func(run storage.ListedRun) bool { return run.ID == state.RunID })
 		switch {
 		case state.Gate.Approve != "" && state.Gate.SignFlags == "" && state.PlanID != 0 && !state.Closed:

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/sql/store"
@@ -38,7 +37,7 @@ func (l pullLinks) fill(ctx context.Context, f *storage.Facts) error {
 		for _, s := range states {
 			link.Title = cmp.Or(link.Title, s.Title)
 			link.Author = cmp.Or(link.Author, s.Author)
-			if pullview.IsSuperseded(s) {
+			if s.Superseded {
 				link.Superseded = append(link.Superseded, path.Join(s.Member, s.Env))
 			}
 		}
@@ -68,7 +67,7 @@ func (c *catalog) gatePulls(ctx context.Context, repos map[string]store.Repo, ru
 
 // runPulls is gatePulls for one run.
 func (c *catalog) runPulls(r *http.Request, row store.Run, run hosting.Run, repo store.Repo) ([]*pages.PullLink, error) {
-	listed := storage.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: storage.Summary(run)}
+	listed := storage.Listed(row, run)
 	pulls, err := c.gatePulls(r.Context(), map[string]store.Repo{row.RepoKey: repo}, listed)
 	return pulls[row.ID], err
 }

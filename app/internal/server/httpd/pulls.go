@@ -86,7 +86,7 @@ func (gr *gateReader) pullGates(repo store.Repo, pull pages.Pull, states []pullv
 				g.ReviewURL = g.PlanURL
 			}
 			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Member: state.Member}
-			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate, repo: repo, audience: audienceOfRow(pullview.RowOf(state))})
+			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate, repo: repo, audience: audienceOfRow(state.Row)})
 		}
 	}
 	return gates

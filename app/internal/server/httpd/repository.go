@@ -155,7 +155,7 @@ func (h *pullPages) statesAround(ctx context.Context, repo store.Repo, numbers [
 
 // needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.
 func (h *pullPages) needs(r *http.Request, repo store.Repo, state pullview.PullState) bool {
-	row := pullview.RowOf(state)
+	row := state.Row
 	user := viewerOf(r).user
 	switch {
 	case !row.Phase.NeedsPerson() && row.Phase != note.PhaseReady:
@@ -174,7 +174,7 @@ func progressOf(repo store.Repo, number int, states []pullview.PullState) pages.
 	for _, state := range states {
 		p.Title = state.Title
 		p.Author = state.Author
-		row := pullview.RowOf(state)
+		row := state.Row
 		if row.Phase == note.PhaseUnchanged {
 			continue
 		}

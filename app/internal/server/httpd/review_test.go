@@ -68,9 +68,6 @@ func TestACancelledRunIsNotShownAsFailed(t *testing.T) {
 		alice.get(path).lacks(t, "failed")
 	}
 	alice.get("/runs/1").lacks(t, "cancelled")
-	if got := statusOf(storage.RunSummary{Status: "failed", Verdict: "cancelled by bob"}); got != cancelled {
-		t.Errorf("the summary of an earlier version is %s", got)
-	}
 }
 
 func TestTheDriftButtonNeedsAWriterAndTheCSRFToken(t *testing.T) {

@@ -199,7 +199,7 @@ func (c *catalog) runsOfRoot(ctx context.Context, repo store.Repo, root string, 
 	const most = 10
 	shown := slices.DeleteFunc(slices.Clone(runs), func(run storage.ListedRun) bool { return !slices.Contains(run.RootNames(), root) })
 	shown = shown[:min(most, len(shown))]
-	changes, err := c.changesOf(ctx, unfinished(shown))
+	changes, err := c.facts.Changes(ctx, unfinished(shown))
 	words := wording(repo.Instance)
 	for _, run := range shown {
 		run.Verdict = withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)

@@ -48,7 +48,7 @@ func (c *catalog) runLines(r *http.Request, limit int) (lines []pages.RunLine, o
 	for _, row := range rows {
 		shown = append(shown, row.run)
 	}
-	changes, changesErr := c.changesOf(r.Context(), unfinished(shown))
+	changes, changesErr := c.facts.Changes(r.Context(), unfinished(shown))
 	for _, row := range rows {
 		row.line.Verdict = withChanges(row.line.Verdict, row.run.RunSummary.Status, changes[row.run.ID], wording(repos[row.run.RepoKey].Instance))
 		lines = append(lines, row.line)

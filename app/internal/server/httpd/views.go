@@ -60,7 +60,7 @@ func (h *overviewPages) home(r *http.Request) (pages.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes, err := h.catalog.changesOf(r.Context(), unfinished(newest))
+	changes, err := h.catalog.facts.Changes(r.Context(), unfinished(newest))
 	if err != nil {
 		return nil, err
 	}

@@ -263,6 +263,15 @@ func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row h
 	})
 }
 
+// AuditEntries pages through the audit trail, newest first. before is the ID to continue from, or 0.
+func (f *Facts) AuditEntries(ctx context.Context, before int64, limit int) ([]store.AuditEntry, error) {
+	entries, err := f.Trail.List(ctx, "", before, limit)
+	if err != nil {
+		return nil, err
+	}
+	return entries, f.convertAudit(ctx, entries)
+}
+
 // ServedSince is when the repository was first seen here; comments from before
 // are not read as commands by the sweep.
 func (f *Facts) ServedSince(ctx context.Context, repo engine.Repo) (time.Time, error) {

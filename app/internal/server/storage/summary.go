@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,7 +107,7 @@ func Summary(k hosting.Run) RunSummary {
 	s.Applied = strings.Join(appliedRoots(rep), "\n")
 	s.Reason = reasonOf(k.Apply)
 	s.StartedAt = k.Apply.StartedAt
-	s.Cancelled = note.Cancelled(rep)
+	s.Cancelled = note.Cancelled(rep) || saysCancelled(s.Verdict)
 	pulls := slices.Concat(applying.Pulls(k.Apply))
 	slices.Sort(pulls)
 	for _, n := range slices.Backward(pulls) {
@@ -153,21 +152,41 @@ type ListedRun struct {
 	store.ListedRun
 	RunSummary
 
+	// Changed is nil if the summary does not say, as while the run is in progress. Facts.Changes always knows.
+	Changed changelog.Roots
 	// Overtaken is set only by NewestRuns. Such a run waits for nothing.
 	Overtaken *hosting.Overtaken
+}
+
+// Listed returns a run that was read whole, as lists show it.
+func Listed(row store.Run, run hosting.Run) ListedRun {
+	return ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: Summary(run)}
+}
+
+// Changes returns what some runs changed, by ID. It reads a whole run only if its summary does not say.
+func (f *Facts) Changes(ctx context.Context, runs []ListedRun) (map[int64]changelog.Roots, error) {
+	all := map[int64]changelog.Roots{}
+	var missing []int64
+	for _, run := range runs {
+		all[run.ID] = run.Changed
+		if run.Changed == nil {
+			missing = append(missing, run.ID)
+		}
+	}
+	return all, f.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
 }
 
 // ListRuns pages through applies, newest first; before is the ID to go on from, 0 for
 // the newest.
 func (f *Facts) ListRuns(ctx context.Context, before int64, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.List(ctx, before, limit)
-	return f.summed(ctx, rows, err)
+	return f.withSummaries(ctx, rows, err)
 }
 
 // NewestRuns are the newest apply of each repository, env and project.
 func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.NewestOfEach(ctx, limit)
-	runs, err := f.summed(ctx, rows, err)
+	runs, err := f.withSummaries(ctx, rows, err)
 	if err != nil {
 		return nil, err
 	}
@@ -199,24 +218,20 @@ func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
 // RecentRuns are the newest applies of one repository, env and project.
 func (f *Facts) RecentRuns(ctx context.Context, t store.RunTarget) ([]ListedRun, error) {
 	rows, err := f.Runs.Recent(ctx, t)
-	return f.summed(ctx, rows, err)
+	return f.withSummaries(ctx, rows, err)
 }
 
-func (f *Facts) summed(ctx context.Context, rows []store.ListedRun, err error) ([]ListedRun, error) {
+func (f *Facts) withSummaries(ctx context.Context, rows []store.ListedRun, err error) ([]ListedRun, error) {
 	if err != nil {
 		return nil, err
 	}
 	out := make([]ListedRun, len(rows))
-	outdated := map[int64]*RunSummary{} // saved last by an earlier version
 	for i, row := range rows {
-		out[i].ListedRun = row
-		s := &out[i].RunSummary
-		if err := json.Unmarshal([]byte(cmp.Or(row.Summary, "{}")), s); err != nil {
+		var s storedSummary
+		if err := json.Unmarshal([]byte(cmp.Or(row.Summary, "{}")), &s); err != nil {
 			return nil, fmt.Errorf("summary of run %d: %w", row.ID, err)
 		}
-		if !strings.Contains(row.Summary, `"pulls":`) || (s.Status == running) != (row.Status == string(hosting.RunRunning)) {
-			outdated[row.ID] = s
-		}
+		out[i] = ListedRun{ListedRun: row, RunSummary: s.RunSummary, Changed: s.Changed}
 	}
-	return out, f.EachRun(ctx, slices.Collect(maps.Keys(outdated)), func(run hosting.Run) { *outdated[run.ID] = Summary(run) })
+	return out, f.convertSummaries(ctx, out)
 }
