@@ -175,7 +175,7 @@ type InsertDeliveryParams struct {
 	OutcomeAt    int64
 }
 
-// No row: the instance has sent this delivery before.
+// It returns no row if the forge has sent this delivery before.
 func (q *Queries) InsertDelivery(ctx context.Context, db DBTX, arg InsertDeliveryParams) ([]int64, error) {
 	rows, err := db.QueryContext(ctx, insertDelivery,
 		arg.Instance,
@@ -225,7 +225,7 @@ type InsertDeliveryContentParams struct {
 	Body       []byte
 }
 
-// The body is packed.
+// The body is compressed.
 func (q *Queries) InsertDeliveryContent(ctx context.Context, db DBTX, arg InsertDeliveryContentParams) error {
 	_, err := db.ExecContext(ctx, insertDeliveryContent, arg.DeliveryID, arg.Header, arg.Body)
 	return err

@@ -72,11 +72,8 @@ type Plan struct {
 	BaseTip    string
 	Attempt    int64
 	Tree       string
-	Status     string
 	Digest     string
-	Error      string
 	CreatedAt  int64
-	FinishedAt int64
 	Document   []byte
 	Report     []byte
 	Sources    []byte

@@ -58,7 +58,7 @@ func (q *Queries) EarlierPlans(ctx context.Context, db DBTX, arg EarlierPlansPar
 }
 
 const getPlan = `-- name: GetPlan :one
-SELECT id, repo_key, env, member, number, head, base_branch, base_tip, attempt, tree, status, digest, error, created_at, finished_at, document, report, sources FROM plans WHERE id = $1
+SELECT id, repo_key, env, member, number, head, base_branch, base_tip, attempt, tree, digest, created_at, document, report, sources FROM plans WHERE id = $1
 `
 
 func (q *Queries) GetPlan(ctx context.Context, db DBTX, id int64) (Plan, error) {
@@ -75,11 +75,8 @@ func (q *Queries) GetPlan(ctx context.Context, db DBTX, id int64) (Plan, error) 
 		&i.BaseTip,
 		&i.Attempt,
 		&i.Tree,
-		&i.Status,
 		&i.Digest,
-		&i.Error,
 		&i.CreatedAt,
-		&i.FinishedAt,
 		&i.Document,
 		&i.Report,
 		&i.Sources,
@@ -90,13 +87,13 @@ func (q *Queries) GetPlan(ctx context.Context, db DBTX, id int64) (Plan, error) 
 const insertPlan = `-- name: InsertPlan :many
 INSERT INTO plans (
     repo_key, env, member, number, head, base_branch, base_tip, attempt, tree,
-    status, digest, error, created_at, finished_at, document, report, sources
+    digest, created_at, document, report, sources
 ) VALUES (
     $1, $2, $3, $4, $5, $6, $7, (
         SELECT coalesce(max(p.attempt), 0) + 1 FROM plans p
         WHERE p.repo_key = $1 AND p.env = $2 AND p.member = $3 AND p.number = $4 AND p.head = $5
             AND p.base_branch = $6 AND p.base_tip = $7
-    ), $8, 'done', $9, '', $10, $10, $11, $12, $13
+    ), $8, $9, $10, $11, $12, $13
 )
 ON CONFLICT (repo_key, env, member, number, head, base_branch, base_tip, attempt) DO NOTHING
 RETURNING id
@@ -118,8 +115,7 @@ type InsertPlanParams struct {
 	Sources    []byte
 }
 
-// No row: another transaction made this attempt. status, error and finished_at are
-// what a server of an earlier version, beside this one, goes by.
+// It returns no row if another transaction took the same attempt number.
 func (q *Queries) InsertPlan(ctx context.Context, db DBTX, arg InsertPlanParams) ([]int64, error) {
 	rows, err := db.QueryContext(ctx, insertPlan,
 		arg.RepoKey,
@@ -158,8 +154,8 @@ func (q *Queries) InsertPlan(ctx context.Context, db DBTX, arg InsertPlanParams)
 }
 
 const newestPlanOfHead = `-- name: NewestPlanOfHead :one
-SELECT id, repo_key, env, member, number, head, base_branch, base_tip, attempt, tree, status, digest, error, created_at, finished_at, document, report, sources FROM plans
-WHERE repo_key = $1 AND env = $2 AND member = $3 AND number = $4 AND head = $5 AND status = 'done'
+SELECT id, repo_key, env, member, number, head, base_branch, base_tip, attempt, tree, digest, created_at, document, report, sources FROM plans
+WHERE repo_key = $1 AND env = $2 AND member = $3 AND number = $4 AND head = $5
 ORDER BY id DESC
 LIMIT 1
 `
@@ -172,7 +168,7 @@ type NewestPlanOfHeadParams struct {
 	Head    string
 }
 
-// Whatever its base branch.
+// The plan may be for any base branch.
 func (q *Queries) NewestPlanOfHead(ctx context.Context, db DBTX, arg NewestPlanOfHeadParams) (Plan, error) {
 	row := db.QueryRowContext(ctx, newestPlanOfHead,
 		arg.RepoKey,
@@ -193,11 +189,8 @@ func (q *Queries) NewestPlanOfHead(ctx context.Context, db DBTX, arg NewestPlanO
 		&i.BaseTip,
 		&i.Attempt,
 		&i.Tree,
-		&i.Status,
 		&i.Digest,
-		&i.Error,
 		&i.CreatedAt,
-		&i.FinishedAt,
 		&i.Document,
 		&i.Report,
 		&i.Sources,
@@ -207,7 +200,7 @@ func (q *Queries) NewestPlanOfHead(ctx context.Context, db DBTX, arg NewestPlanO
 
 const newestPlansBefore = `-- name: NewestPlansBefore :many
 SELECT CAST(max(id) AS BIGINT) AS id FROM plans
-WHERE repo_key = $1 AND number = $2 AND base_branch = $3 AND finished_at < $4 AND status = 'done'
+WHERE repo_key = $1 AND number = $2 AND base_branch = $3 AND created_at < $4
 GROUP BY env, member
 ORDER BY 1
 `
@@ -216,16 +209,16 @@ type NewestPlansBeforeParams struct {
 	RepoKey    string
 	Number     int64
 	BaseBranch string
-	FinishedAt int64
+	CreatedAt  int64
 }
 
-// The newest plan of every env and member that was finished before a time, of any head, oldest first.
+// The newest plan of each environment and workspace project from before a time, of any head, oldest first.
 func (q *Queries) NewestPlansBefore(ctx context.Context, db DBTX, arg NewestPlansBeforeParams) ([]int64, error) {
 	rows, err := db.QueryContext(ctx, newestPlansBefore,
 		arg.RepoKey,
 		arg.Number,
 		arg.BaseBranch,
-		arg.FinishedAt,
+		arg.CreatedAt,
 	)
 	if err != nil {
 		return nil, err
@@ -250,7 +243,7 @@ func (q *Queries) NewestPlansBefore(ctx context.Context, db DBTX, arg NewestPlan
 
 const newestPlansOfHead = `-- name: NewestPlansOfHead :many
 SELECT CAST(max(id) AS BIGINT) AS id FROM plans
-WHERE repo_key = $1 AND number = $2 AND head = $3 AND base_branch = $4 AND status = 'done'
+WHERE repo_key = $1 AND number = $2 AND head = $3 AND base_branch = $4
 GROUP BY env, member
 ORDER BY 1
 `
@@ -262,7 +255,7 @@ type NewestPlansOfHeadParams struct {
 	BaseBranch string
 }
 
-// The newest finished plan of every env and member, oldest first.
+// The newest plan of each environment and workspace project, oldest first.
 func (q *Queries) NewestPlansOfHead(ctx context.Context, db DBTX, arg NewestPlansOfHeadParams) ([]int64, error) {
 	rows, err := db.QueryContext(ctx, newestPlansOfHead,
 		arg.RepoKey,

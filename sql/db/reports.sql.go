@@ -97,8 +97,8 @@ type PutReportParams struct {
 	Body       []byte
 }
 
-// A report tells all so far, so one that tells less than the stored one was on its
-// way for longer, and changes nothing.
+// Each report includes the earlier ones. One that is behind the stored report arrived
+// late, and is ignored.
 func (q *Queries) PutReport(ctx context.Context, db DBTX, arg PutReportParams) (int64, error) {
 	result, err := db.ExecContext(ctx, putReport,
 		arg.Repo,

@@ -126,7 +126,7 @@ WHERE open OR generation > settled_generation
 ORDER BY repo_key, kind, name
 `
 
-// Open subjects, and closed ones whose last facts no settle has seen.
+// Open pull requests and branches, and closed ones that changed since their last reconciliation.
 func (q *Queries) ListSubjectsToSettle(ctx context.Context, db DBTX) ([]Subject, error) {
 	rows, err := db.QueryContext(ctx, listSubjectsToSettle)
 	if err != nil {
@@ -238,8 +238,7 @@ type UpsertRepoParams struct {
 	UpdatedAt     int64
 }
 
-// Names follow the forge; what a caller does not know (installation 0, empty
-// text) keeps its stored value.
+// Names are always replaced. An installation of 0 or an empty text keeps the stored value.
 func (q *Queries) UpsertRepo(ctx context.Context, db DBTX, arg UpsertRepoParams) error {
 	_, err := db.ExecContext(ctx, upsertRepo,
 		arg.Key,

@@ -1,5 +1,5 @@
 -- name: InsertDelivery :many
--- No row: the instance has sent this delivery before.
+-- It returns no row if the forge has sent this delivery before.
 INSERT INTO deliveries (
     instance, guid, event, action, installation, repo_id, repo_owner, repo_name,
     sender_id, sender, sender_bot, received_at, state, outcome, outcome_at
@@ -8,7 +8,7 @@ ON CONFLICT (instance, guid) DO NOTHING
 RETURNING id;
 
 -- name: InsertDeliveryContent :exec
--- The body is packed.
+-- The body is compressed.
 INSERT INTO delivery_contents (delivery_id, header, body, packed) VALUES ($1, $2, $3, TRUE);
 
 -- name: PendingDeliveries :many

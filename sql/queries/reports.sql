@@ -1,5 +1,5 @@
--- A report tells all so far, so one that tells less than the stored one was on its
--- way for longer, and changes nothing.
+-- Each report includes the earlier ones. One that is behind the stored report arrived
+-- late, and is ignored.
 
 -- name: PutReport :execrows
 INSERT INTO reports (repo, run_id, progress, received_at, updated_at, body)

@@ -1,6 +1,5 @@
 -- name: UpsertRepo :exec
--- Names follow the forge; what a caller does not know (installation 0, empty
--- text) keeps its stored value.
+-- Names are always replaced. An installation of 0 or an empty text keeps the stored value.
 INSERT INTO repos (key, instance, forge_id, owner, name, installation, default_branch, clone_url, html_url, updated_at)
 VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
 ON CONFLICT (key) DO UPDATE SET
@@ -39,7 +38,7 @@ RETURNING generation;
 UPDATE subjects SET open = $4 WHERE repo_key = $1 AND kind = $2 AND name = $3;
 
 -- name: ListSubjectsToSettle :many
--- Open subjects, and closed ones whose last facts no settle has seen.
+-- Open pull requests and branches, and closed ones that changed since their last reconciliation.
 SELECT * FROM subjects
 WHERE open OR generation > settled_generation
 ORDER BY repo_key, kind, name;

@@ -1,7 +1,6 @@
--- What is old goes a batch at a time, so that no transaction is long. What an open
--- pull request, or one that was raised and not settled since, still looks at
--- stays; so does the newest run of every target, where gates wait, and one that
--- is not over.
+-- Old rows are deleted in batches, to keep transactions short. The rows of a pull request stay
+-- while it is open or awaits reconciliation. A run stays if it has not ended, or is the newest
+-- of its environment and workspace project, because that one may wait for an approval.
 
 -- name: DeleteOldPlans :execrows
 DELETE FROM plans WHERE id IN (

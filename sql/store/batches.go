@@ -47,11 +47,11 @@ func (s Runs) EachState(ctx context.Context, ids []int64, use func(Run) error) e
 
 // GetAll reads plans by ID in one query. Missing ones are left out.
 func (s Plans) GetAll(ctx context.Context, ids []int64) (map[int64]Plan, error) {
-	const query = `SELECT id, repo_key, env, member, number, head, base_branch, base_tip, tree, digest, finished_at, document, report, sources FROM plans WHERE id`
+	const query = `SELECT id, repo_key, env, member, number, head, base_branch, base_tip, tree, digest, created_at, document, report, sources FROM plans WHERE id`
 	plans := map[int64]Plan{}
 	return plans, eachOf(ctx, s.db, query+inIDs, ids, func(rows *sql.Rows) error {
 		var p db.Plan
-		err := rows.Scan(&p.ID, &p.RepoKey, &p.Env, &p.Member, &p.Number, &p.Head, &p.BaseBranch, &p.BaseTip, &p.Tree, &p.Digest, &p.FinishedAt, &p.Document, &p.Report, &p.Sources)
+		err := rows.Scan(&p.ID, &p.RepoKey, &p.Env, &p.Member, &p.Number, &p.Head, &p.BaseBranch, &p.BaseTip, &p.Tree, &p.Digest, &p.CreatedAt, &p.Document, &p.Report, &p.Sources)
 		if err == nil {
 			plans[p.ID], err = plan(p)
 		}

@@ -85,7 +85,7 @@ func (s Plans) OfHead(ctx context.Context, repoKey string, number int, head, bas
 // Before is OfHead for the plans that were finished before a time, whatever their head.
 func (s Plans) Before(ctx context.Context, repoKey string, number int, baseBranch string, t time.Time) ([]int64, error) {
 	ids, err := new(db.Queries).NewestPlansBefore(ctx, s.db.Read, db.NewestPlansBeforeParams{
-		RepoKey: repoKey, Number: int64(number), BaseBranch: baseBranch, FinishedAt: millis(t),
+		RepoKey: repoKey, Number: int64(number), BaseBranch: baseBranch, CreatedAt: millis(t),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("listing earlier plans of pull request %d: %w", number, err)
@@ -128,7 +128,7 @@ func plan(row db.Plan) (Plan, error) {
 			},
 			BaseTip: row.BaseTip,
 		},
-		Tree: row.Tree, At: fromMillis(row.FinishedAt),
+		Tree: row.Tree, At: fromMillis(row.CreatedAt),
 		Document: row.Document, Report: row.Report, Sources: row.Sources,
 	}
 	if err := p.Digest.UnmarshalText([]byte(row.Digest)); err != nil {

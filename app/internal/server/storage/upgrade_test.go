@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -94,6 +95,9 @@ func opensWhole(t *testing.T, file string, schema int) {
 	}
 	for _, table := range column[string](t, old, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'") {
 		columns := column[string](t, old, `SELECT group_concat('[' || name || ']') FROM pragma_table_info('`+table+`', 'main')`)[0]
+		if table == "plans" { // created_at has taken the place of finished_at
+			columns = strings.NewReplacer("[status],", "", "[error],", "", "[finished_at],", "").Replace(columns)
+		}
 		query := fmt.Sprintf("SELECT count(*) FROM (SELECT %[1]s FROM main.%[2]s EXCEPT SELECT %[1]s FROM upgraded.%[2]s)", columns, table)
 		if lost := column[int](t, old, query)[0]; lost > 0 {
 			t.Errorf("the upgrade lost or changed %d rows of %s", lost, table)
@@ -102,6 +106,10 @@ func opensWhole(t *testing.T, file string, schema int) {
 	for _, id := range column[int64](t, old, "SELECT id FROM plans") {
 		row, plan, err := f.Plan(t.Context(), id)
 		noError(t, err)
+		finished := column[int64](t, old, fmt.Sprint("SELECT finished_at FROM main.plans WHERE status = 'done' AND error = '' AND id = ", id))[0]
+		if plan.PlannedAt.UnixMilli() != finished {
+			t.Errorf("plan %d is of %v, want %v", id, plan.PlannedAt, time.UnixMilli(finished))
+		}
 		testenv.ReadWhole(t, row.Report, plan.Report)
 		testenv.ReadWhole(t, row.Document, plan.Document)
 	}
