@@ -103,7 +103,7 @@ func serverWithRoots(ctx context.Context, b *bench, roots, merges int) (_ *httpd
 		for n := 1; n < len(commits) && err == nil; n++ {
 			run := &applying.Apply{Report: report.Report{Stage: report.Apply, Env: "prod", Head: commits[n], Status: report.Applied}}
 			err = errors.Join(server.Facts.NewJournal(repo, "prod", "").SaveTx(ctx, tx, run),
-				server.Facts.Said.Put(ctx, tx, repo.Key(), fmt.Sprint("state:", n), store.Post{Hash: appliedState}))
+				server.Facts.Posts.Put(ctx, tx, repo.Key(), fmt.Sprint("state:", n), store.Post{Hash: appliedState}))
 		}
 		return err
 	})

@@ -63,6 +63,21 @@ func (all Posts) ClaimPost(_ context.Context, _ engine.Repo, target string, p ho
 	return true, nil
 }
 
+// Facts stores the facts of one repository in memory.
+type Facts map[string]string
+
+// ReadFact implements hosting.Facts.
+func (all Facts) ReadFact(_ context.Context, _ engine.Repo, name string) (string, bool, error) {
+	encoded, found := all[name]
+	return encoded, found, nil
+}
+
+// WriteFact implements hosting.Facts.
+func (all Facts) WriteFact(_ context.Context, _ engine.Repo, name, encoded string) error {
+	all[name] = encoded
+	return nil
+}
+
 // Statuses is a forge that has only the statuses of commits, by "COMMIT NAME".
 type Statuses struct {
 	forges.Forge

@@ -52,7 +52,7 @@ func (r Runner) DispatchApplies(ctx context.Context, client *repository.Client, 
 }
 
 func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
-	a.run, err = hosting.LoadFact[gather.Dispatched](ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at))
+	a.run, err = gather.DispatchFact(a.at).Load(ctx, a.Facts, a.client.Repo)
 	if err != nil {
 		return err
 	}
@@ -82,8 +82,8 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 	if due == nil {
 		return err
 	}
-	target := "repair-" + gather.DispatchTarget(a.at)
-	if seen, err := hosting.LoadFact[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
+	fact := hosting.NewFact[string]("repair-ci-run", a.at.Env.Name, a.at.Member)
+	if seen, err := fact.Load(ctx, a.Facts, a.client.Repo); err != nil || seen == due.Seen {
 		return err
 	}
 	t, err := a.GreenTarget(ctx, a.client, a.at)
@@ -98,7 +98,7 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 	if err != nil || last.Running {
 		return err
 	}
-	return hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
+	return fact.Save(ctx, a.Facts, a.client.Repo, due.Seen)
 }
 
 func (a *dispatcher) startIfDue(ctx context.Context) error {
@@ -112,7 +112,7 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	}
 	mark, apply, markErr := applying.OnLedger(snap, t, a.Now())
 	lines, linesErr := gather.GreenLines(ctx, a.client, a.at, t.Commit)
-	request, err := hosting.LoadFact[string](ctx, a.Poster.Posts, a.client.Repo, gather.RequestTarget(a.at))
+	request, err := gather.RequestFact(a.at).Load(ctx, a.Facts, a.client.Repo)
 	now := gather.Cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
 	marked := apply.Requested
 	apply.Started = now == a.run.Cause
@@ -142,7 +142,7 @@ func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
 	}
 	err = a.client.Forge.StartApply(ctx, a.client.Repo, a.job)
 	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
-		return errors.Join(err, hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
+		return errors.Join(err, gather.DispatchFact(a.at).Save(ctx, a.Facts, a.client.Repo, before))
 	}
 	return a.endIfPermanent(ctx, err)
 }
@@ -242,7 +242,7 @@ func (a *dispatcher) save(ctx context.Context, state, description string) error 
 	if err := a.write().SetStatus(ctx, a.client, a.job.Commit, a.at, pullview.Status{Stage: project.StageApply, State: state, Description: description}, a.run.URL); err != nil {
 		return err
 	}
-	if err := hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), a.run); err != nil {
+	if err := gather.DispatchFact(a.at).Save(ctx, a.Facts, a.client.Repo, a.run); err != nil {
 		return err
 	}
 	return a.Wake(ctx, a.client.Repo, a.job.Branch)

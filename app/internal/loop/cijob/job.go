@@ -21,7 +21,7 @@ func For(st *stage.Stage, job hosting.Job) Runner {
 	warn := func(_ context.Context, what string, err error) { job.Logf("warning: %s: %v", what, err) }
 	return Runner{Host: &hosting.Host{
 		Stage: st, Job: &job, Store: hosting.NoStore{}, Queue: hosting.NoQueue{},
-		Poster: &hosting.Poster{Posts: hosting.NoPosts{}, Warn: warn},
+		Facts: hosting.NoFacts{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}, Warn: warn},
 	}}
 }
 

@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -87,16 +86,16 @@ func (h Handler) Announced(ctx context.Context, client *repository.Client, event
 	case v.Approves:
 		items = append(items, review)
 		if v.WhileOpen {
-			err = hosting.SaveFact(ctx, h.Poster.Posts, client.Repo, whileOpenTarget(number, v.Reviewer), strconv.FormatInt(v.ID, 10))
+			err = whileOpenFact(number, v.Reviewer).Save(ctx, h.Facts, client.Repo, strconv.FormatInt(v.ID, 10))
 		}
 	}
 	return items, err
 }
 
-// whileOpenTarget is the storage key of the ID of a user's last approving review from before the merge. The value is "0" if
+// whileOpenFact stores the ID of a user's last approving review from before the merge. The value is "0" if
 // its webhook had no ID.
-func whileOpenTarget(number int, reviewer engine.Actor) string {
-	return fmt.Sprintf("reviewed:%d:%d", number, reviewer.ID)
+func whileOpenFact(number int, reviewer engine.Actor) hosting.Fact[string] {
+	return hosting.PullFact[string]("reviewed", number, strconv.FormatInt(reviewer.ID, 10))
 }
 
 // stopsOf returns what a comment's commands could stop. That is nothing unless its author may write.

@@ -160,7 +160,7 @@ func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line rep
 
 // askedIn returns the plan at a gate of a stored run, for a reply.
 func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applying.GatedPlan) (note.Asked, error) {
-	l, err := gather.LoadLapses(ctx, f.Poster.Posts, f.client.Repo, run.Apply.Policy.Env.Name, run.Apply.Member)
+	l, err := gather.LapsesFact(run.Apply.Policy.Env.Name, run.Apply.Member).Load(ctx, f.Facts, f.client.Repo)
 	return applying.AskedAt(l.In(run).Apply, g), err
 }
 

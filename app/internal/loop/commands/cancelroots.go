@@ -3,8 +3,8 @@ package commands
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -125,15 +125,17 @@ func (c *canceller) interrupt(ctx context.Context, which hosting.CancelFilter, u
 		steps, others := applying.RunningSteps(run.Apply, u.roots)
 		shared = append(shared, others...)
 		for _, step := range steps {
-			err = errors.Join(err, hosting.SaveFact(ctx, c.Poster.Posts, c.client.Repo, stepTarget(run.ID, step), c.login))
+			err = errors.Join(err, stepFact(run.ID, step).Save(ctx, c.Facts, c.client.Repo, c.login))
 		}
 	}
 	return shared, err
 }
 
-func stepTarget(run int64, step string) string { return fmt.Sprintf("cancelled:%d:%s", run, step) }
+func stepFact(run int64, step string) hosting.Fact[string] {
+	return hosting.NewFact[string]("cancelled", strconv.FormatInt(run, 10), step)
+}
 
 // StepCancelledBy returns who has cancelled one step of a run, or "".
 func StepCancelledBy(ctx context.Context, r Handler, repo engine.Repo, run int64, step string) (string, error) {
-	return hosting.LoadFact[string](ctx, r.Poster.Posts, repo, stepTarget(run, step))
+	return stepFact(run, step).Load(ctx, r.Facts, repo)
 }

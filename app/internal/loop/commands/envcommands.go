@@ -86,7 +86,7 @@ func (q *request) storeFreezes(ctx context.Context, branch string) error {
 	if err != nil {
 		return err
 	}
-	return gather.StoreFreezes(ctx, q.Poster.Posts, q.client, branch, places)
+	return gather.StoreFreezes(ctx, q.Facts, q.client, branch, places)
 }
 
 // repair stores a request to replace resources, correct drift or release a state lock. The apply job runs it, because only

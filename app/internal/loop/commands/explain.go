@@ -52,7 +52,7 @@ func (q *request) explainPull(ctx context.Context) (views []pullview.View, more 
 			return nil, "", err
 		}
 	}
-	before, err := pullview.PullStates(ctx, q.Poster.Posts, q.client.Repo, q.change.Number)
+	before, err := pullview.StatesFact(q.change.Number).Load(ctx, q.Facts, q.client.Repo)
 	return pullview.WithFormer(views, before, q.change), more, errors.Join(err, q.Queue.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number)))
 }
 

@@ -125,7 +125,7 @@ func (q *request) pullGate(policy guards.Policy, plan hosting.Plan) openGate {
 	var asked func(context.Context) (note.Asked, error)
 	if plan.Document != nil {
 		asked = func(ctx context.Context) (note.Asked, error) {
-			return gather.PullPlan(ctx, q.Poster.Posts, q.client.Repo, q.change.Number, plan)
+			return gather.PullPlan(ctx, q.Facts, q.client.Repo, q.change.Number, plan)
 		}
 	}
 	return openGate{

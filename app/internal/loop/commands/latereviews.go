@@ -64,7 +64,7 @@ func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Clien
 // takeMergedReviews decides the unread reviews from before a merge as if the pull request were still open. They count only
 // for the plan that its note showed at the merge.
 func (h Handler) takeMergedReviews(ctx context.Context, client *repository.Client, change engine.Change, at place) error {
-	shown, err := hosting.LoadFact[publish.History](ctx, h.Poster.Posts, client.Repo, publish.HistoryTarget(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")))
+	shown, err := publish.HistoryFact(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")).Load(ctx, h.Facts, client.Repo)
 	if err != nil || shown.Showing == "" {
 		return err
 	}
@@ -94,7 +94,7 @@ func (h Handler) reviewsBeforeMerge(ctx context.Context, client *repository.Clie
 		return nil, err
 	}
 	for _, review := range reviews {
-		id, err := hosting.LoadFact[string](ctx, h.Poster.Posts, client.Repo, whileOpenTarget(change.Number, review.Author))
+		id, err := whileOpenFact(change.Number, review.Author).Load(ctx, h.Facts, client.Repo)
 		if err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ import (
 
 // requestDispatch asks for one more apply job. url is that of the comment.
 func (h Handler) requestDispatch(ctx context.Context, repo engine.Repo, at place, url string) error {
-	if err := hosting.SaveFact(ctx, h.Poster.Posts, repo, gather.RequestTarget(at), url); err != nil {
+	if err := gather.RequestFact(at).Save(ctx, h.Facts, repo, url); err != nil {
 		return err
 	}
 	return h.Queue.Raise(ctx, repo, hosting.BranchOf(at.Env.Branch))
@@ -196,9 +196,9 @@ func (q *request) retryOrApply(ctx context.Context) (answer, error) {
 		return q.apply(ctx)
 	}
 	a := answer{rule: "retry of jobs that were set aside", reply: "The jobs that were set aside after crashes of the server are tried again. No stopped root is resumed."}
-	o, err := q.read().ObstacleAt(ctx, q.client, gather.RejectedTarget(q.branch))
+	o, err := q.read().ObstacleAt(ctx, q.client, gather.RejectedFact(q.branch))
 	if err != nil || o.Rejected == nil || o.Rejected.Aside == nil {
 		return a, err
 	}
-	return a, errors.Join(hosting.SaveFact(ctx, q.Poster.Posts, q.client.Repo, gather.RejectedTarget(q.branch), gather.Obstacle{}), q.Wake(ctx, q.client.Repo, q.branch))
+	return a, errors.Join(gather.RejectedFact(q.branch).Save(ctx, q.Facts, q.client.Repo, gather.Obstacle{}), q.Wake(ctx, q.client.Repo, q.branch))
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -18,7 +17,7 @@ import (
 // HintAtReview tells a reviewer, once per pull request, that a review does not approve the plan here and a comment is
 // needed.
 func (h Handler) HintAtReview(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
-	reviewed, err := hosting.LoadFact[bool](ctx, h.Poster.Posts, client.Repo, gather.ReviewedTarget(change.Number))
+	reviewed, err := gather.ReviewedFact(change.Number).Load(ctx, h.Facts, client.Repo)
 	if err != nil || !reviewed {
 		return err
 	}
@@ -26,7 +25,7 @@ func (h Handler) HintAtReview(ctx context.Context, client *repository.Client, ch
 		_, _, _, asks := note.AskedFor(v.Note)
 		return !asks || v.Note.Ask.SignFlags != "" || v.Policy.Env.ReviewApproves()
 	})
-	if err := hosting.SaveFact(ctx, h.Poster.Posts, client.Repo, gather.ReviewedTarget(change.Number), false); err != nil || len(waiting) == 0 {
+	if err := gather.ReviewedFact(change.Number).Save(ctx, h.Facts, client.Repo, false); err != nil || len(waiting) == 0 {
 		return err
 	}
 	login, err := reviewerToHint(ctx, client, change)

@@ -60,10 +60,10 @@ func aboutApproval(text string, self engine.Actor) bool {
 // takeReview decides one review at every gate, and replies at most once.
 func (h Handler) takeReview(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, review forges.Review) error {
 	var replies []string
-	handled := map[string]publish.History{}
+	handled := map[hosting.Fact[publish.History]]publish.History{}
 	for _, v := range views {
-		target := publish.HistoryTarget(change.Number, v)
-		shown, err := hosting.LoadFact[publish.History](ctx, h.Poster.Posts, client.Repo, target)
+		fact := publish.HistoryFact(change.Number, v)
+		shown, err := fact.Load(ctx, h.Facts, client.Repo)
 		if err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 			replies = append(replies, reply)
 		}
 		shown.Handled = append(shown.Handled, review.ID)
-		handled[target] = shown
+		handled[fact] = shown
 	}
 	if len(replies) > 0 {
 		marker := fmt.Sprintf(repository.CommentMarker+"review:%d:%s -->", change.Number, review.ID)
@@ -88,8 +88,8 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 			return err
 		}
 	}
-	for target, shown := range handled {
-		if err := hosting.SaveFact(ctx, h.Poster.Posts, client.Repo, target, shown); err != nil {
+	for fact, shown := range handled {
+		if err := fact.Save(ctx, h.Facts, client.Repo, shown); err != nil {
 			return err
 		}
 	}

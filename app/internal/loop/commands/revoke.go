@@ -180,7 +180,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 
 // jobRevocations returns those for the commits that CI jobs have yet to apply, and for the commit of the last job.
 func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
-	run, err := hosting.LoadFact[gather.Dispatched](ctx, f.Poster.Posts, f.client.Repo, gather.DispatchTarget(at))
+	run, err := gather.DispatchFact(at).Load(ctx, f.Facts, f.client.Repo)
 	var commits []string
 	if run.Branch == f.branch && run.Cause.Commit != "" {
 		commits = append(commits, run.Cause.Commit)

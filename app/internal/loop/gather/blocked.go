@@ -38,14 +38,14 @@ func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, chang
 	}
 	var last Obstacle
 	if i := slices.IndexFunc(line, func(c git.Commit) bool { return tags.Green[c.SHA] }); i >= 0 {
-		last, err = r.ObstacleAt(ctx, client, TickTarget(line[i].SHA))
+		last, err = r.ObstacleAt(ctx, client, TickFact(line[i].SHA))
 		if err != nil || len(last.Failed) == 0 {
 			return mergestatus.Wait{}, err
 		}
 		return BlockedByPush(last.Rejected), nil // the tag that would revoke the green one may have been rejected
 	}
 	for _, c := range line {
-		last, err = r.ObstacleAt(ctx, client, TickTarget(c.SHA))
+		last, err = r.ObstacleAt(ctx, client, TickFact(c.SHA))
 		if err != nil || last.Rejected != nil {
 			return BlockedByPush(last.Rejected), err
 		}

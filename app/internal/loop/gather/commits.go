@@ -26,7 +26,7 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	facts := mergestatus.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]mergestatus.Status{}}
 	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
 	retrying, retryErr := r.retrying(ctx, client.Repo, newest)
-	tracked, err := hosting.LoadFact[[]string](ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at))
+	tracked, err := pullview.PendingFact(at).Load(ctx, r.Facts, client.Repo)
 	if err := errors.Join(awaitedErr, retryErr, err); err != nil {
 		return facts, err
 	}
@@ -76,16 +76,16 @@ func (r Reader) storedOf(ctx context.Context, client *repository.Client, at plac
 	if err != nil {
 		return nil, err
 	}
-	targets := []string{pullview.PushesTarget(at.Env.Branch)}
+	facts := []hosting.Fact[pullview.Standings]{pullview.PushesFact(at.Env.Branch)}
 	for _, commit := range commits {
 		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
 		err = errors.Join(err, readErr)
 		if m != nil && m.PR != nil {
-			targets = append(targets, pullview.StandingsTarget(*m.PR))
+			facts = append(facts, pullview.StandingsFact(*m.PR))
 		}
 	}
-	for _, target := range targets {
-		stored, loadErr := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+	for _, fact := range facts {
+		stored, loadErr := fact.Load(ctx, r.Facts, client.Repo)
 		err = errors.Join(err, loadErr)
 		entries = append(entries, stored.Entries...)
 	}

@@ -18,7 +18,7 @@ func (r Reader) deletedViews(ctx context.Context, client *repository.Client, sna
 	if slices.ContainsFunc(present, func(v pullview.View) bool { return v.Predates }) { // a new name takes over what waits
 		return nil, nil
 	}
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	states, err := pullview.StatesFact(change.Number).Load(ctx, r.Facts, client.Repo)
 	if err != nil {
 		return nil, err
 	}

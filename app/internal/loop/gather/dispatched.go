@@ -2,6 +2,8 @@ package gather
 
 import (
 	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 )
 
 // Dispatched is the last apply job that the server started for an environment and project.
@@ -18,11 +20,15 @@ type Dispatched struct {
 	URL         string `json:"url"`
 }
 
-// DispatchTarget is the storage key of a place's Dispatched.
-func DispatchTarget(at place) string { return "ci-run:" + at.Env.Name + ":" + at.Member }
+// DispatchFact stores a place's Dispatched.
+func DispatchFact(at place) hosting.Fact[Dispatched] {
+	return hosting.NewFact[Dispatched]("ci-run", at.Env.Name, at.Member)
+}
 
-// RequestTarget is the storage key of the last request for a place's apply job.
-func RequestTarget(at place) string { return "ci-request:" + at.Env.Name + ":" + at.Member }
+// RequestFact stores the last request for a place's apply job.
+func RequestFact(at place) hosting.Fact[string] {
+	return hosting.NewFact[string]("ci-request", at.Env.Name, at.Member)
+}
 
 // Cause is what a CI job was started for. A new job starts only when it changes.
 type Cause struct {

@@ -227,7 +227,7 @@ func (m *merge) readJob(ctx context.Context) error {
 
 // lastJob returns the apply job that the server has started. A host without a database reads the green commit's status.
 func (m *merge) lastJob(ctx context.Context) (Dispatched, error) {
-	job, err := hosting.LoadFact[Dispatched](ctx, m.Poster.Posts, m.client.Repo, DispatchTarget(m.at))
+	job, err := DispatchFact(m.at).Load(ctx, m.Facts, m.client.Repo)
 	if err != nil || m.Job == nil {
 		return job, err
 	}
@@ -398,7 +398,7 @@ func (m *merge) readObstacles(ctx context.Context) error {
 // Fingerprint returns a value that changes with the facts about a branch's merges. Read it before those facts. It leaves out
 // a branch or a ledger that cannot be read, because the merges report that themselves.
 func (r Reader) Fingerprint(ctx context.Context, client *repository.Client, branch string) (string, error) {
-	news, _, err := r.Poster.Posts.Post(ctx, client.Repo, hosting.NewsTarget(branch))
+	news, err := hosting.NewsFact(branch).Load(ctx, r.Facts, client.Repo)
 	tip, _ := client.TipOf(ctx, branch)
 	ledgerTip := ""
 	if snap, unusable := client.Snapshot(ctx); unusable == nil {
@@ -406,5 +406,5 @@ func (r Reader) Fingerprint(ctx context.Context, client *repository.Client, bran
 		ledgerTip = snap.Tip() + rules
 		err = errors.Join(err, rulesErr)
 	}
-	return hosting.PostHash(news.Hash, tip, ledgerTip), err
+	return hosting.PostHash(string(news), tip, ledgerTip), err
 }

@@ -16,21 +16,23 @@ type Freeze struct {
 	Hold   record.Hold `json:"hold"`
 }
 
-// FreezesTarget is the storage key of the freezes in a branch's environments.
-func FreezesTarget(branch string) string { return "freezes:" + branch }
+// FreezesFact stores the freezes in a branch's environments.
+func FreezesFact(branch string) hosting.Fact[[]Freeze] {
+	return hosting.NewFact[[]Freeze]("freezes", branch)
+}
 
 // StoreFreezes copies the freezes of a branch's places from the ledger. If it cannot read them, it keeps
 // the earlier copy. The statuses report that problem.
-func StoreFreezes(ctx context.Context, posts hosting.Posts, client *repository.Client, branch string, places []place) error {
+func StoreFreezes(ctx context.Context, facts hosting.Facts, client *repository.Client, branch string, places []place) error {
 	freezes, readable := freezesIn(ctx, client, places)
 	if !readable {
 		return nil
 	}
-	stored, err := hosting.LoadFact[[]Freeze](ctx, posts, client.Repo, FreezesTarget(branch))
+	stored, err := FreezesFact(branch).Load(ctx, facts, client.Repo)
 	if err != nil || len(stored)+len(freezes) == 0 {
 		return err
 	}
-	return hosting.SaveChangedFact(ctx, posts, client.Repo, FreezesTarget(branch), freezes)
+	return FreezesFact(branch).SaveIfChanged(ctx, facts, client.Repo, freezes)
 }
 
 func freezesIn(ctx context.Context, client *repository.Client, places []place) (freezes []Freeze, readable bool) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -19,12 +18,9 @@ type Lapses struct {
 	Cover  []report.Cover `json:"cover"`
 }
 
-// LapsesTarget is the storage key of a place's Lapses.
-func LapsesTarget(env, member string) string { return "lapses:" + env + ":" + member }
-
-// LoadLapses reads a place's Lapses.
-func LoadLapses(ctx context.Context, posts hosting.Posts, repo engine.Repo, env, member string) (Lapses, error) {
-	return hosting.LoadFact[Lapses](ctx, posts, repo, LapsesTarget(env, member))
+// LapsesFact stores a place's Lapses.
+func LapsesFact(env, member string) hosting.Fact[Lapses] {
+	return hosting.NewFact[Lapses]("lapses", env, member)
 }
 
 // In returns a run with the corrections, if they are for it. The result is only for display, and must not be resumed.
@@ -49,5 +45,5 @@ func (m *merge) withoutLapsed(ctx context.Context) (hosting.Run, error) {
 	}
 	run.Apply = shown
 	l := Lapses{Run: run.ID, Saves: run.Saves, Merges: shown.Report.Green.Merges, Cover: shown.Report.Green.Cover}
-	return run, hosting.SaveFact(ctx, m.Poster.Posts, m.client.Repo, LapsesTarget(m.at.Env.Name, m.at.Member), l)
+	return run, LapsesFact(m.at.Env.Name, m.at.Member).Save(ctx, m.Facts, m.client.Repo, l)
 }

@@ -65,7 +65,7 @@ func (r Reader) invalidViews(ctx context.Context, repo engine.Repo, number int, 
 	if errors.Is(problem, project.ErrNoDeclaration) {
 		return nil, nil
 	}
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, repo, number)
+	states, err := pullview.StatesFact(number).Load(ctx, r.Facts, repo)
 	var places []place
 	for _, state := range states {
 		if !state.Former {

@@ -19,11 +19,13 @@ func isMergeable(in note.Input) bool {
 	return in.Report.Status == report.Planned && in.Report.Approval.Status == report.Approved
 }
 
-func reviewsTarget(number int) string { return fmt.Sprintf("reviews:%d", number) }
+func reviewsFact(number int) hosting.Fact[string] {
+	return hosting.PullFact[string]("reviews", number)
+}
 
 // ForgetReviews has the next reconciliation of a pull request read who requests changes.
 func (r Reader) ForgetReviews(ctx context.Context, repo engine.Repo, number int) error {
-	return hosting.SaveFact(ctx, r.Poster.Posts, repo, reviewsTarget(number), rand.Text())
+	return reviewsFact(number).Save(ctx, r.Facts, repo, rand.Text())
 }
 
 // Objections reads who requests changes on an open pull request, at most once.
@@ -43,7 +45,7 @@ func (o *Objections) AddTo(ctx context.Context, in *note.Input) error {
 		return nil
 	}
 	if !o.read {
-		_, reviewed, err := o.Poster.Posts.Post(ctx, o.Client.Repo, ReviewedTarget(o.Number))
+		reviewed, err := ReviewedFact(o.Number).Exists(ctx, o.Facts, o.Client.Repo)
 		if err != nil || !reviewed && !isMergeable(*in) {
 			return err
 		}
@@ -65,11 +67,10 @@ type storedObjectors struct {
 
 // current asks the forge if the reviews or the note's state may have changed. A job gets no webhooks, so it always asks.
 func (o *Objections) current(ctx context.Context, state string) ([]string, error) {
-	posts := o.Poster.Posts
 	repo := o.Client.Repo
-	target := fmt.Sprintf("objectors:%d", o.Number)
-	version, versionErr := hosting.LoadFact[string](ctx, posts, repo, reviewsTarget(o.Number))
-	stored, err := hosting.LoadFact[storedObjectors](ctx, posts, repo, target)
+	fact := hosting.PullFact[storedObjectors]("objectors", o.Number)
+	version, versionErr := reviewsFact(o.Number).Load(ctx, o.Facts, repo)
+	stored, err := fact.Load(ctx, o.Facts, repo)
 	err = errors.Join(versionErr, err)
 	if err != nil || o.Job == nil && stored.Key == version+state {
 		return stored.Logins, err
@@ -78,13 +79,15 @@ func (o *Objections) current(ctx context.Context, state string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	return logins, hosting.SaveFact(ctx, posts, repo, target, storedObjectors{version + state, logins})
+	return logins, fact.Save(ctx, o.Facts, repo, storedObjectors{version + state, logins})
 }
 
-// ReviewedTarget is the storage key of whether a pull request has a new review.
-func ReviewedTarget(number int) string { return fmt.Sprintf("reviewed:%d", number) }
+// ReviewedFact stores whether a pull request has a new review.
+func ReviewedFact(number int) hosting.Fact[bool] {
+	return hosting.PullFact[bool]("reviewed", number)
+}
 
 // Reviewed notes that a pull request has a new review, so that only the next reconciliation spends a request on reading it.
 func (r Reader) Reviewed(ctx context.Context, repo engine.Repo, number int) error {
-	return errors.Join(hosting.SaveFact(ctx, r.Poster.Posts, repo, ReviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
+	return errors.Join(ReviewedFact(number).Save(ctx, r.Facts, repo, true), r.ForgetReviews(ctx, repo, number))
 }

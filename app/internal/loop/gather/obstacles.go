@@ -50,20 +50,24 @@ func (o Obstacle) Same(p Obstacle) bool {
 	return slices.Equal(o.Failed, p.Failed) && o.Revoked == p.Revoked && o.Ledger == p.Ledger && (o.Rejected == nil) == (p.Rejected == nil)
 }
 
-// TickTarget is the storage key of the Obstacle of a commit's checks or tag.
-func TickTarget(sha string) string { return "tick:" + sha }
+// TickFact stores the Obstacle of a commit's checks or tag.
+func TickFact(sha string) hosting.Fact[Obstacle] {
+	return hosting.NewFact[Obstacle]("tick", sha)
+}
 
-// RejectedTarget is the storage key of the Obstacle of a branch's jobs.
-func RejectedTarget(branch string) string { return "rejected:" + branch }
+// RejectedFact stores the Obstacle of a branch's jobs.
+func RejectedFact(branch string) hosting.Fact[Obstacle] {
+	return hosting.NewFact[Obstacle]("rejected", branch)
+}
 
 // ObstacleAt reads a stored obstacle.
-func (r Reader) ObstacleAt(ctx context.Context, client *repository.Client, target string) (Obstacle, error) {
-	return hosting.LoadFact[Obstacle](ctx, r.Poster.Posts, client.Repo, target)
+func (r Reader) ObstacleAt(ctx context.Context, client *repository.Client, fact hosting.Fact[Obstacle]) (Obstacle, error) {
+	return fact.Load(ctx, r.Facts, client.Repo)
 }
 
 // rejectedWrite returns the rejected ledger or lease push that holds up a branch, or nil.
 func (r Reader) rejectedWrite(ctx context.Context, client *repository.Client, branch string) (*Rejection, error) {
-	o, err := r.ObstacleAt(ctx, client, RejectedTarget(branch))
+	o, err := r.ObstacleAt(ctx, client, RejectedFact(branch))
 	if err != nil || o.Rejected == nil {
 		return nil, err
 	}

@@ -231,7 +231,7 @@ func (r Reader) jobViews(ctx context.Context, client *repository.Client, change 
 // ClosedViews derives the state of a pull request that was closed without a merge. It sets
 // no status, because another pull request may have the same head.
 func (r Reader) ClosedViews(ctx context.Context, client *repository.Client, change engine.Change) (views []pullview.View, err error) {
-	states, statesErr := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	states, statesErr := pullview.StatesFact(change.Number).Load(ctx, r.Facts, client.Repo)
 	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 	if err := errors.Join(statesErr, err); err != nil {
 		return nil, err
@@ -256,7 +256,7 @@ func (r Reader) ClosedViews(ctx context.Context, client *repository.Client, chan
 
 // withoutRetired leaves out the environments whose plans are all from before the pull request was closed.
 func (r Reader) withoutRetired(ctx context.Context, repo engine.Repo, number int, plans []hosting.Plan) ([]hosting.Plan, error) {
-	retired, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.ClosedFact(number).Load(ctx, r.Facts, repo)
 	return slices.DeleteFunc(slices.Clone(plans), func(old hosting.Plan) bool {
 		return !slices.ContainsFunc(plans, func(p hosting.Plan) bool { return p.Env == old.Env && p.ID > retired })
 	}), err
@@ -296,13 +296,13 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 		}
 	}
 	// The comparison needs a checkout, so its result is stored.
-	target := fmt.Sprintf("current:%d:%s:%s", q.Number, plan.Env, plan.Member)
-	checked := fmt.Sprint(plan.ID, " ", tip)
-	if last, _, err := r.Poster.Posts.Post(ctx, q.Site.Repo, target); err != nil || last.Hash == checked {
+	fact := hosting.PullFact[hosting.Text]("current", q.Number, plan.Env, plan.Member)
+	checked := hosting.Text(fmt.Sprint(plan.ID, " ", tip))
+	if last, err := fact.Load(ctx, r.Facts, q.Site.Repo); err != nil || last == checked {
 		return false, err
 	}
 	if moved, err := recording.SourcesMoved(ctx, r.Stage, q, plan.Head, tip); err != nil || moved {
 		return moved, err
 	}
-	return false, r.Poster.Posts.SavePost(ctx, q.Site.Repo, target, hosting.Post{Hash: checked})
+	return false, fact.Save(ctx, r.Facts, q.Site.Repo, checked)
 }

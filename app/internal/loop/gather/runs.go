@@ -18,8 +18,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// RetryTarget is the storage key of the failed run that is being retried.
-func RetryTarget(env, member string) string { return "retry:" + env + ":" + member }
+// RetryFact stores the failed run that is being retried.
+func RetryFact(env, member string) hosting.Fact[int64] {
+	return hosting.NewFact[int64]("retry", env, member)
+}
 
 func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run) (bool, error) {
 	if !hosting.HasFailed(run) {
@@ -27,7 +29,7 @@ func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run)
 	}
 	env := run.Apply.Report.Env
 	member := run.Apply.Member
-	if id, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, RetryTarget(env, member)); err != nil || id != run.ID {
+	if id, err := RetryFact(env, member).Load(ctx, r.Facts, repo); err != nil || id != run.ID {
 		return false, err
 	}
 	newest, _, err := r.Store.NewestRun(ctx, repo, env, member)

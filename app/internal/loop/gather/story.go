@@ -3,7 +3,6 @@ package gather
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -178,14 +177,14 @@ func (known inheritedBy) of(plan hosting.Plan) map[note.Part][]report.Merge {
 	return parts
 }
 
-func inheritedTarget(number int, plan hosting.Plan) string {
-	return fmt.Sprintf("inherited:%d:%s:%s", number, plan.Env, plan.Member)
+func inheritedFact(number int, plan hosting.Plan) hosting.Fact[inheritedBy] {
+	return hosting.PullFact[inheritedBy]("inherited", number, plan.Env, plan.Member)
 }
 
 // PullPlan returns a pull request's plan for a reply that asks for its approval, with the earlier merges whose changes it
 // includes.
-func PullPlan(ctx context.Context, posts hosting.Posts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
-	known, err := hosting.LoadFact[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
+func PullPlan(ctx context.Context, facts hosting.Facts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
+	known, err := inheritedFact(number, plan).Load(ctx, facts, repo)
 	r := plan.Report
 	return note.Asked{Gate: r.Gate, Document: plan.Document, RunsCode: r.RunsCode, Details: r.Details, Origins: note.Origins{Parts: known.of(plan)}}, err
 }
@@ -193,8 +192,8 @@ func PullPlan(ctx context.Context, posts hosting.Posts, repo engine.Repo, number
 // AddInherited labels the changes of an open pull request's plan that are from unapplied merges. They are
 // stored, because the plan still has them after those merges have applied, until it is replaced.
 func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, in *note.Input) error {
-	target := inheritedTarget(q.Number, plan)
-	known, err := hosting.LoadFact[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
+	fact := inheritedFact(q.Number, plan)
+	known, err := fact.Load(ctx, r.Facts, q.Site.Repo)
 	var others lineage.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {
 		_, others, err = recording.Split(ctx, snap, q)
@@ -215,5 +214,5 @@ func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recor
 	for part, merges := range parts {
 		known.Parts = append(known.Parts, inheritedPart{part, merges})
 	}
-	return hosting.SaveFact(ctx, r.Poster.Posts, q.Site.Repo, target, known)
+	return fact.Save(ctx, r.Facts, q.Site.Repo, known)
 }

@@ -21,16 +21,16 @@ const (
 	JobTick   = "tick"
 )
 
-// TroubleTarget is the storage key of why a branch's job fails or waits. member is set only for an apply, and env only for a
+// TroubleFact stores why a branch's job fails or waits. member is set only for an apply, and env only for a
 // job of one environment.
-func TroubleTarget(kind, branch, env, member string) string {
-	return "job:" + kind + ":" + branch + ":" + env + ":" + member
+func TroubleFact(kind, branch, env, member string) hosting.Fact[mergestatus.Trouble] {
+	return hosting.NewFact[mergestatus.Trouble]("job", kind, branch, env, member)
 }
 
 // troubles reads why the jobs that the merge needs are failing or waiting.
 func (m *merge) troubles(ctx context.Context) (all mergestatus.Troubles, err error) {
 	read := func(kind, env, member string) mergestatus.Trouble {
-		t, loadErr := hosting.LoadFact[mergestatus.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
+		t, loadErr := TroubleFact(kind, m.change.BaseBranch, env, member).Load(ctx, m.Facts, m.client.Repo)
 		err = errors.Join(err, loadErr)
 		return t
 	}

@@ -66,13 +66,13 @@ func (r Reader) HeldStatus(ctx context.Context, client *repository.Client, chang
 		Untouched bool   `json:"untouched"`
 	}
 	// It needs a checkout, so its result is stored.
-	target := fmt.Sprintf("untouched:%d", change.Number)
+	fact := hosting.PullFact[check]("untouched", change.Number)
 	commits := PlanningKey(change) + " " + tip
-	last, err := hosting.LoadFact[check](ctx, r.Poster.Posts, client.Repo, target)
+	last, err := fact.Load(ctx, r.Facts, client.Repo)
 	if err == nil && last.Of != commits {
 		last.Untouched, err = planning.Untouched(ctx, r.Stage, client, change, tip)
 		if err == nil {
-			err = hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, check{commits, last.Untouched})
+			err = fact.Save(ctx, r.Facts, client.Repo, check{commits, last.Untouched})
 		}
 	}
 	if state, description := note.Status(report.Report{Stage: report.Plan, Status: report.Nothing}); err == nil && last.Untouched {
@@ -81,8 +81,10 @@ func (r Reader) HeldStatus(ctx context.Context, client *repository.Client, chang
 	return pullview.Status{Stage: project.StagePlan, State: note.Pending, Description: why}, err
 }
 
-// PlanningTarget is the storage key of the PlanningKey of a plan that is running.
-func PlanningTarget(number int) string { return fmt.Sprintf("planning:%d", number) }
+// PlanningFact stores the PlanningKey of a plan that is running.
+func PlanningFact(number int) hosting.Fact[string] {
+	return hosting.PullFact[string]("planning", number)
+}
 
 // PlanningKey identifies what a plan is made of.
 func PlanningKey(change engine.Change) string { return change.Head + " " + change.BaseBranch }
@@ -98,7 +100,7 @@ func (r Reader) UnplannedViews(ctx context.Context, client *repository.Client, c
 // PendingViews derives the state of the places that the server has yet to plan.
 func (r Reader) PendingViews(ctx context.Context, client *repository.Client, change engine.Change, places []place, tip, why string) (views []pullview.View, err error) {
 	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
-	running, err := hosting.LoadFact[string](ctx, r.Poster.Posts, client.Repo, PlanningTarget(change.Number))
+	running, err := PlanningFact(change.Number).Load(ctx, r.Facts, client.Repo)
 	s := pullview.Status{Stage: project.StagePlan}
 	s.State, s.Description = note.PendingStatus(project.StagePlan, nil)
 	if err == nil && why != "" && len(places) > 0 {

@@ -28,6 +28,8 @@ type Host struct {
 	// Job is nil on a server.
 	Job    *Job
 	Poster *Poster
+	// Facts is NoFacts in a job.
+	Facts Facts
 	// Audit records decisions. It may be nil.
 	Audit Audit
 	// Pages is the base URL of the server's web pages, or "".

@@ -9,5 +9,7 @@ type Overtaken struct {
 	Timestamp string `json:"timestamp"`
 }
 
-// OvertakenTarget is the storage key of a place's Overtaken.
-func OvertakenTarget(env, member string) string { return "overtaken:" + env + ":" + member }
+// OvertakenFact stores a place's Overtaken.
+func OvertakenFact(env, member string) Fact[Overtaken] {
+	return NewFact[Overtaken]("overtaken", env, member)
+}

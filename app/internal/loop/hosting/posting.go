@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Post identifies what was last written to a note or a status. Save also keeps JSON values in its Hash.
+// Post identifies what was last written to a note or a status.
 type Post struct {
 	Hash     string
 	RemoteID int64 // of a note; 0 for a status
@@ -35,7 +34,7 @@ func (p Post) unanswered() bool { return strings.HasPrefix(p.Hash, unanswered) }
 
 func (p Post) rejected() bool { return strings.HasPrefix(p.Hash, rejected) }
 
-// Posts is a key-value store for each repository. Its keys are called targets.
+// Posts stores the last Post of each note, comment and status of a repository. Their keys are called targets.
 type Posts interface {
 	Post(ctx context.Context, repo engine.Repo, target string) (Post, bool, error)
 	SavePost(ctx context.Context, repo engine.Repo, target string, p Post) error
@@ -56,39 +55,6 @@ func (NoPosts) SavePost(context.Context, engine.Repo, string, Post) error { retu
 
 // ClaimPost always succeeds.
 func (NoPosts) ClaimPost(context.Context, engine.Repo, string, Post) (bool, error) { return true, nil }
-
-// LoadFact reads a JSON value that Save stored, or returns the zero value.
-func LoadFact[T any](ctx context.Context, posts Posts, repo engine.Repo, target string) (value T, err error) {
-	post, found, err := posts.Post(ctx, repo, target)
-	if err != nil || !found {
-		return value, err
-	}
-	if err := json.Unmarshal([]byte(post.Hash), &value); err != nil {
-		return value, fmt.Errorf("reading %s: %w", target, err)
-	}
-	return value, nil
-}
-
-// SaveFact stores a value as JSON under a target.
-func SaveFact[T any](ctx context.Context, posts Posts, repo engine.Repo, target string, value T) error {
-	data, err := json.Marshal(value)
-	if err != nil {
-		return fmt.Errorf("storing %s: %w", target, err)
-	}
-	return posts.SavePost(ctx, repo, target, Post{Hash: string(data)})
-}
-
-// SaveChangedFact is Save without a write if the stored value is the same.
-func SaveChangedFact[T any](ctx context.Context, posts Posts, repo engine.Repo, target string, value T) error {
-	data, err := json.Marshal(value)
-	if err != nil {
-		return fmt.Errorf("storing %s: %w", target, err)
-	}
-	if last, _, err := posts.Post(ctx, repo, target); err != nil || last.Hash == string(data) {
-		return err
-	}
-	return posts.SavePost(ctx, repo, target, Post{Hash: string(data)})
-}
 
 // Poster writes to a forge. A rejected write is only a warning, and is tried again on the next call.
 type Poster struct {

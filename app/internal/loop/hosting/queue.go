@@ -122,14 +122,16 @@ func BranchOf(branch string) Subject { return Subject{Kind: BranchSubject, Name:
 // QueueOf returns the subject of a merge queue's commit.
 func QueueOf(sha string) Subject { return Subject{Kind: QueueSubject, Name: sha} }
 
-// NewsTarget is the storage key of a random value that changes with each new fact about a branch. Merged pull requests
+// NewsFact stores a random value that changes with each new fact about a branch. Merged pull requests
 // compare it to know that their state is outdated.
-func NewsTarget(branch string) string { return "news:" + branch }
+func NewsFact(branch string) Fact[Text] {
+	return NewFact[Text]("news", branch)
+}
 
 // Wake has a branch reconciled after a fact about it was stored. That in turn reconciles the merged pull requests which wait
 // on the branch.
 func (h *Host) Wake(ctx context.Context, repo engine.Repo, branch string) error {
-	if err := h.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), Post{Hash: rand.Text()}); err != nil {
+	if err := NewsFact(branch).Save(ctx, h.Facts, repo, Text(rand.Text())); err != nil {
 		return err
 	}
 	return h.Queue.Raise(ctx, repo, BranchOf(branch))

@@ -49,8 +49,8 @@ func ReviewersWith(ctx context.Context, client *repository.Client, number int, s
 	return logins, nil
 }
 
-// UnreadTarget is the storage key of a repository's unread.List.
-const UnreadTarget = "unread"
+// UnreadFact stores a repository's unread.List.
+func UnreadFact() Fact[unread.List] { return NewFact[unread.List]("unread") }
 
 // UnreadEditor changes the list of comments and reviews that webhooks have announced and the server has not read.
 type UnreadEditor interface {
@@ -60,5 +60,5 @@ type UnreadEditor interface {
 
 // Unread returns what webhooks have announced and the server has not read. A job has no webhooks.
 func (h *Host) Unread(ctx context.Context, repo engine.Repo) (unread.List, error) {
-	return LoadFact[unread.List](ctx, h.Poster.Posts, repo, UnreadTarget)
+	return UnreadFact().Load(ctx, h.Facts, repo)
 }

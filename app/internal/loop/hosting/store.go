@@ -2,7 +2,6 @@ package hosting
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -103,8 +102,10 @@ type Audit interface {
 	Audit(ctx context.Context, repo engine.Repo, row AuditRow) error
 }
 
-// ClosedTarget is the storage key of the ID of a pull request's last plan before it was closed.
-func ClosedTarget(number int) string { return fmt.Sprintf("closed:%d", number) }
+// ClosedFact stores the ID of a pull request's last plan before it was closed.
+func ClosedFact(number int) Fact[int64] {
+	return PullFact[int64]("closed", number)
+}
 
 // IsEmptyPlan reports whether a plan was stored only because the server has no environment for its pull request.
 func IsEmptyPlan(p Plan) bool { return p.Report.Status == report.Nothing && p.Document == nil }

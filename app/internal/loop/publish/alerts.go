@@ -30,10 +30,12 @@ type knownAlerts struct {
 	Complete bool `json:"complete,omitempty"`
 }
 
-func alertsTarget(number int) string { return fmt.Sprintf("alerts:%d", number) }
+func alertsFact(number int) hosting.Fact[knownAlerts] {
+	return hosting.PullFact[knownAlerts]("alerts", number)
+}
 
 func (w Writer) loadAlerts(ctx context.Context, repo engine.Repo, number int) (knownAlerts, error) {
-	known, err := hosting.LoadFact[knownAlerts](ctx, w.Poster.Posts, repo, alertsTarget(number))
+	known, err := alertsFact(number).Load(ctx, w.Facts, repo)
 	if known.Set == nil {
 		known.Set = alerts.Set{}
 	}
@@ -60,7 +62,7 @@ func (w Writer) alert(ctx context.Context, client *repository.Client, number int
 	known, err := w.loadAlerts(ctx, client.Repo, number)
 	if err == nil && !known.Set[marker] {
 		known.Set[marker] = true
-		err = hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known)
+		err = alertsFact(number).Save(ctx, w.Facts, client.Repo, known)
 	}
 	if err != nil {
 		return err
@@ -90,7 +92,7 @@ func (w Writer) ResolveAlerts(ctx context.Context, client *repository.Client, nu
 		err = errors.Join(err, editErr)
 	}
 	known.Complete = pull.Finished
-	return errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known))
+	return errors.Join(err, alertsFact(number).Save(ctx, w.Facts, client.Repo, known))
 }
 
 // ResolveShown resolves the alerts whose problems are no longer in a pull request's views, and reports whether to try again.

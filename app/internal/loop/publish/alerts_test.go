@@ -66,7 +66,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
 	client := &repository.Client{Forge: forge}
-	r := Writer{Host: &hosting.Host{Queue: hosting.NoQueue{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Queue: hosting.NoQueue{}, Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	change := engine.Change{Number: 7, State: engine.Merged}
 	prod := place{Env: project.Env{Name: "prod"}}
 	show := func(v pullview.View) bool {
@@ -96,6 +96,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 		}
 	}
 	r.Poster.Posts = looptest.Posts{}
+	r.Facts = looptest.Facts{}
 	show(applied)
 	forge.expect(t, 1, 1, 1)
 	if !strings.Contains(forge.bodies[2], "the apply has finished") {
@@ -106,7 +107,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 func TestARepairsNewestCommentOutdatesItsOthers(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
-	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Queue: hosting.NoQueue{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
+	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Queue: hosting.NoQueue{}, Facts: hosting.NoFacts{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 	for _, state := range []string{"repair-1 waits", "repair-12 waits", "repair-1 done", "repair-1 done"} {
 		if err := r.PostNewest(t.Context(), &repository.Client{Forge: forge}, 7, "<!-- chant-"+state+" -->", state); err != nil {
 			t.Fatal(err)

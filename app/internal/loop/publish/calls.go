@@ -59,7 +59,7 @@ func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, ch
 		}
 		known.Set[marker] = true
 	}
-	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(change.Number), known)
+	return alertsFact(change.Number).Save(ctx, w.Facts, client.Repo, known)
 }
 
 // responsible returns who to notify about a pull request: its author, or the user who merged it if the author is a bot.

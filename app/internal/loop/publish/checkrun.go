@@ -35,13 +35,13 @@ func (w Writer) ShowCheck(ctx context.Context, client *repository.Client, change
 			URL: notes[0].LogURL, Annotations: found, PlanAgain: !change.Fork,
 		}, err
 	}
-	err := w.createCheck(ctx, client, change.Head, fmt.Sprintf("check:%d", change.Number), hosting.PostHash(append(version, title)...), build)
+	err := w.createCheck(ctx, client, change.Head, hosting.PullFact[string]("check", change.Number), hosting.PostHash(append(version, title)...), build)
 	w.leaveToSweep(ctx, client.Repo, fmt.Sprintf("creating the check run of #%d", change.Number), err)
 }
 
 // ShowQueueCheck passes the check run on a merge queue's commit, in case a branch protection requires it.
 func (w Writer) ShowQueueCheck(ctx context.Context, client *repository.Client, sha string) {
-	err := w.createCheck(ctx, client, sha, "queue-check:"+sha, sha, func() (forges.Check, error) {
+	err := w.createCheck(ctx, client, sha, hosting.NewFact[string]("queue-check", sha), sha, func() (forges.Check, error) {
 		return forges.Check{Title: "In the merge queue", Summary: "This commit is " + InQueue + "."}, nil
 	})
 	w.leaveToSweep(ctx, client.Repo, "creating the check run of a merge queue", err)
@@ -49,12 +49,12 @@ func (w Writer) ShowQueueCheck(ctx context.Context, client *repository.Client, s
 
 // createCheck creates a version of a check run once, if the forge allows it. A lost response
 // causes a duplicate, which the forge hides.
-func (w Writer) createCheck(ctx context.Context, client *repository.Client, sha, target, version string, build func() (forges.Check, error)) error {
+func (w Writer) createCheck(ctx context.Context, client *repository.Client, sha string, fact hosting.Fact[string], version string, build func() (forges.Check, error)) error {
 	writer, can := client.Forge.(forges.CheckWriter)
 	if !can {
 		return nil
 	}
-	if last, err := hosting.LoadFact[string](ctx, w.Poster.Posts, client.Repo, target); err != nil || last == version {
+	if last, err := fact.Load(ctx, w.Facts, client.Repo); err != nil || last == version {
 		return err
 	}
 	if granted, err := writer.CanWriteChecks(ctx); err != nil || !granted {
@@ -68,7 +68,7 @@ func (w Writer) createCheck(ctx context.Context, client *repository.Client, sha,
 	if _, invalid := errors.AsType[*forges.Rejected](err); err != nil && !invalid {
 		return err
 	}
-	return errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, target, version))
+	return errors.Join(err, fact.Save(ctx, w.Facts, client.Repo, version))
 }
 
 // annotationsOf returns the errors of some plans. Their line numbers are those of the merge result,

@@ -44,7 +44,9 @@ func (all claims) namesOf(number int, stage string) []string {
 	})
 }
 
-func claimsTarget(sha string) string { return "claims:" + sha }
+func claimsFact(sha string) hosting.Fact[claims] {
+	return hosting.NewFact[claims]("claims", sha)
+}
 
 // claiming orders the edits of claims within a process. Replicas agree at the next reconciliation.
 var claiming sync.Mutex
@@ -76,13 +78,13 @@ func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, ed
 	}
 	claiming.Lock()
 	defer claiming.Unlock()
-	stored, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	stored, err := claimsFact(sha).Load(ctx, w.Facts, repo)
 	all := claims{}
 	maps.Copy(all, stored)
 	if err != nil || !edit(all) {
 		return all, err
 	}
-	return all, hosting.SaveFact(ctx, w.Poster.Posts, repo, claimsTarget(sha), all)
+	return all, claimsFact(sha).Save(ctx, w.Facts, repo, all)
 }
 
 // ClaimStatuses sets some statuses of a pull request's head, by name, unless another pull request has a worse one.
@@ -160,13 +162,13 @@ func (w Writer) postClaims(ctx context.Context, client *repository.Client, sha s
 // claimedByMerge reports whether a commit of a branch is also the head of a merged pull request, as after a
 // fast-forward. Its status is then about that pull request.
 func (w Writer) claimedByMerge(ctx context.Context, repo engine.Repo, sha, name string) (bool, error) {
-	all, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	all, err := claimsFact(sha).Load(ctx, w.Facts, repo)
 	return slices.ContainsFunc(slices.Collect(maps.Values(all[name])), func(c Claim) bool { return c.Merged }), err
 }
 
 // ReleaseDeleted removes the claims of a pull request that was deleted on the forge.
 func (w Writer) ReleaseDeleted(ctx context.Context, client *repository.Client, number int) error {
-	states, err := pullview.PullStates(ctx, w.Poster.Posts, client.Repo, number)
+	states, err := pullview.StatesFact(number).Load(ctx, w.Facts, client.Repo)
 	for _, head := range formerHeads(states, engine.Change{}) {
 		err = errors.Join(err, w.releaseClaims(ctx, client, head, number))
 	}

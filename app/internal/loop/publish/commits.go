@@ -20,7 +20,9 @@ import (
 // parts has the apply result of each place, for a commit that shows them in one status.
 type parts map[string]mergestatus.Status
 
-func partsTarget(sha string) string { return "parts:" + sha }
+func partsFact(sha string) hosting.Fact[parts] {
+	return hosting.NewFact[parts]("parts", sha)
+}
 
 func partName(at place) string { return pullview.NameOf(at.Env.Name, at.Member) }
 
@@ -44,7 +46,7 @@ func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha 
 func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status, url string) error {
 	status := mergestatus.Status{Outcome: s.State, Summary: s.Description, URL: url}
 	combinedName := place{}.Context(s.Stage)
-	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	stored, err := partsFact(sha).Load(ctx, w.Facts, client.Repo)
 	wasCombined := s.Stage == project.StageApply && len(stored) > 0
 	combined := len(places) > 0 && (w.HasCombinedStatus(places[0]) || wasCombined)
 	for _, at := range places {
@@ -111,7 +113,7 @@ func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha
 func (w Writer) editParts(ctx context.Context, client *repository.Client, sha string, changed []place, s mergestatus.Status) (parts, error) {
 	claiming.Lock()
 	defer claiming.Unlock()
-	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	stored, err := partsFact(sha).Load(ctx, w.Facts, client.Repo)
 	all := parts{}
 	maps.Copy(all, stored)
 	for _, at := range changed {
@@ -120,16 +122,16 @@ func (w Writer) editParts(ctx context.Context, client *repository.Client, sha st
 	if err != nil || maps.Equal(all, stored) {
 		return all, err
 	}
-	return all, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, partsTarget(sha), all)
+	return all, partsFact(sha).Save(ctx, w.Facts, client.Repo, all)
 }
 
 // Track has each later run of a place update a commit's status, until that has succeeded.
 func (w Writer) Track(ctx context.Context, client *repository.Client, at place, sha string) error {
-	tracked, err := hosting.LoadFact[[]string](ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at))
+	tracked, err := pullview.PendingFact(at).Load(ctx, w.Facts, client.Repo)
 	if err != nil || slices.Contains(tracked, sha) {
 		return err
 	}
-	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at), lists.Union(tracked, []string{sha}))
+	return pullview.PendingFact(at).Save(ctx, w.Facts, client.Repo, lists.Union(tracked, []string{sha}))
 }
 
 // ApplyState returns the state that the forge shows for a place's apply of a commit, or "". If a combined status has not
@@ -144,7 +146,7 @@ func (w Writer) ApplyState(ctx context.Context, client *repository.Client, commi
 	case !w.HasCombinedStatus(at) || s.State == "" || s.State == forges.StatusSuccess:
 		return string(s.State), nil
 	}
-	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(commit))
+	stored, err := partsFact(commit).Load(ctx, w.Facts, client.Repo)
 	if part, found := stored[partName(at)]; found && (at.WithEnv || len(stored) > 1) {
 		return part.Outcome, err
 	}

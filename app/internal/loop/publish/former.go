@@ -20,7 +20,7 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 		return nil
 	}
 	hadCombined, combinedErr := hosting.StatusPosted(ctx, w.Poster, client.Repo, change.Head, place{}.Context(project.StageApply))
-	posted, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, client.Repo, claimsTarget(change.Head))
+	posted, err := claimsFact(change.Head).Load(ctx, w.Facts, client.Repo)
 	if err := errors.Join(combinedErr, err); err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 	} {
 		forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 		client := &repository.Client{Forge: forge}
-		r := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+		r := Writer{Host: &hosting.Host{Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 		change := engine.Change{Number: 1, Head: "head", State: engine.Merged}
 		at := pullview.PlaceOf(c.pending)
 		if err := r.SetPullStatus(t.Context(), client, change, at, pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "recording"}); err != nil {
@@ -49,7 +49,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 func TestAMergeEndsOnlyAnUnfinishedPlansStatus(t *testing.T) {
 	t.Parallel()
 	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
-	r := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	before := []pullview.PullState{{Env: "dev", WithEnv: true, Head: "head"}, {Env: "prod", WithEnv: true, Head: "head", Planning: true}}
 	if err := r.EndPlanning(t.Context(), &repository.Client{Forge: forge}, engine.Change{Number: 1, Head: "head", State: engine.Merged}, before); err != nil {
 		t.Fatal(err)

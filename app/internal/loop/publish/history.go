@@ -3,7 +3,6 @@ package publish
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -42,9 +41,9 @@ const (
 	unknownDigests = "unknown"
 )
 
-// HistoryTarget is the storage key of the History of a view's note.
-func HistoryTarget(number int, v pullview.View) string {
-	return fmt.Sprintf("history:%d:%s", number, v.Note.Marker)
+// HistoryFact stores the History of a view's note.
+func HistoryFact(number int, v pullview.View) hosting.Fact[History] {
+	return hosting.PullFact[History]("history", number, v.Note.Marker)
 }
 
 // unplannedIn names the other places of an open pull request that have no plan to approve. It leaves out
@@ -148,7 +147,7 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 // ends with the merge. neverShown is called only for a place without a history.
 func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, neverShown func() (bool, error)) (History, error) {
 	number := change.Number
-	h, err := hosting.LoadFact[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))
+	h, err := HistoryFact(number, v).Load(ctx, w.Facts, client.Repo)
 	first := h.Digests == nil
 	// Once a combined note exists, nothing else would tell whether it has shown a place that is planned later.
 	byReview := v.Policy.Env.ReviewApproves() || w.HasCombinedNote(v.At) && v.At.Env.ReviewApproves()
@@ -168,7 +167,7 @@ func (w Writer) beforeNote(ctx context.Context, client *repository.Client, chang
 	if !h.add(v) && !first {
 		return h, nil
 	}
-	return h, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v), h)
+	return h, HistoryFact(number, v).Save(ctx, w.Facts, client.Repo, h)
 }
 
 // shownView is a view with the history of its note.
@@ -205,7 +204,7 @@ func (w Writer) afterNote(ctx context.Context, client *repository.Client, change
 				h.Early = append(h.Early, review.ID)
 			}
 		}
-		err = errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v.View), h))
+		err = errors.Join(err, HistoryFact(change.Number, v.View).Save(ctx, w.Facts, client.Repo, h))
 	}
 	return err
 }
@@ -233,7 +232,7 @@ func shows(body string, v pullview.View) bool {
 // RetirePlans makes a closed pull request start afresh if it is reopened, because states change meanwhile.
 // Nobody can review it while it is closed, so later reviews are for the new plan.
 func (w Writer) RetirePlans(ctx context.Context, repo engine.Repo, number int, views []pullview.View) error {
-	retired, err := hosting.LoadFact[int64](ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.ClosedFact(number).Load(ctx, w.Facts, repo)
 	newest := retired
 	for _, v := range views {
 		if v.Plan.ID > retired {
@@ -244,16 +243,16 @@ func (w Writer) RetirePlans(ctx context.Context, repo engine.Repo, number int, v
 	if err != nil || newest == retired {
 		return err
 	}
-	return hosting.SaveFact(ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number), newest)
+	return hosting.ClosedFact(number).Save(ctx, w.Facts, repo, newest)
 }
 
 // forgetShown removes the plans from the history of its note.
 func (w Writer) forgetShown(ctx context.Context, repo engine.Repo, number int, v pullview.View) error {
-	h, err := hosting.LoadFact[History](ctx, w.Poster.Posts, repo, HistoryTarget(number, v))
+	h, err := HistoryFact(number, v).Load(ctx, w.Facts, repo)
 	if err != nil || h.Digests == nil {
 		return err
 	}
 	clear(h.Digests)
 	h.Several = nil
-	return hosting.SaveFact(ctx, w.Poster.Posts, repo, HistoryTarget(number, v), h)
+	return HistoryFact(number, v).Save(ctx, w.Facts, repo, h)
 }

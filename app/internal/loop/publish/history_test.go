@@ -57,7 +57,7 @@ func TestReviewApprovesOnlyThePlanShownBeforeIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			forge := &reviewedForge{}
-			s := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+			s := Writer{Host: &hosting.Host{Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 			review := forges.Review{ID: "7", ReviewVerdict: forges.ReviewVerdict{Commit: tt.commit}}
 			if !tt.undated {
 				review.At = time.Unix(1, 0)
@@ -65,7 +65,7 @@ func TestReviewApprovesOnlyThePlanShownBeforeIt(t *testing.T) {
 			forge.show(t, s, tt.before)
 			forge.reviews = []forges.Review{review}
 			forge.show(t, s, tt.after)
-			h, err := hosting.LoadFact[History](t.Context(), s.Poster.Posts, engine.Repo{}, HistoryTarget(0, plan))
+			h, err := HistoryFact(0, plan).Load(t.Context(), s.Facts, engine.Repo{})
 			if got := h.Refuses(*forge.shown, review); err != nil || got != tt.want {
 				t.Errorf("got %q, %v; want %q", got, err, tt.want)
 			}
@@ -144,14 +144,14 @@ func TestAReviewApprovesNoPlanOfAnEnvironmentInCI(t *testing.T) {
 
 func TestAReviewThatOnlyAWebhookHadAnnouncedIsEarly(t *testing.T) {
 	t.Parallel()
-	r := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	announced := unread.List{{Kind: unread.Approval, Ref: engine.CommentRef{Kind: engine.Review, ID: 5}}}
-	if err := hosting.SaveFact(t.Context(), r.Poster.Posts, engine.Repo{}, hosting.UnreadTarget, announced); err != nil {
+	if err := hosting.UnreadFact().Save(t.Context(), r.Facts, engine.Repo{}, announced); err != nil {
 		t.Fatal(err)
 	}
 	v := plannedView(t, "one", "a", "x")
 	new(reviewedForge).show(t, r, []pullview.View{v})
-	h, err := hosting.LoadFact[History](t.Context(), r.Poster.Posts, engine.Repo{}, HistoryTarget(0, v))
+	h, err := HistoryFact(0, v).Load(t.Context(), r.Facts, engine.Repo{})
 	for id, want := range map[string]note.Kind{"5": note.ReviewTooEarly, "6": ""} {
 		if got := h.Refuses(v, forges.Review{ID: id, At: time.Unix(1, 0)}); err != nil || got != want {
 			t.Errorf("review %s: %q, %v", id, got, err)

@@ -21,8 +21,10 @@ import (
 // that the queue can merge. After the merge they mirror those of the pull request, until an apply sets its own.
 type QueueStatuses map[string][]forges.Status
 
-// QueueStatusesTarget is the storage key of a commit's QueueStatuses.
-func QueueStatusesTarget(sha string) string { return "status:" + sha + ":queued" }
+// QueueStatusesFact stores a commit's QueueStatuses.
+func QueueStatusesFact(sha string) hosting.Fact[QueueStatuses] {
+	return hosting.NewFact[QueueStatuses]("status", sha, "queued")
+}
 
 // SetQueueStatuses sets those of the statuses that no apply has set. It stores each first, so that a crash cannot leave one
 // that is never updated.
@@ -37,7 +39,7 @@ func (w Writer) SetQueueStatuses(ctx context.Context, client *repository.Client,
 		}
 		if !slices.Contains(known[name], next) {
 			known[name] = append(known[name], next)
-			if err := hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(sha), known); err != nil {
+			if err := QueueStatusesFact(sha).Save(ctx, w.Facts, client.Repo, known); err != nil {
 				return err
 			}
 		}
@@ -50,7 +52,7 @@ func (w Writer) SetQueueStatuses(ctx context.Context, client *repository.Client,
 // applied yet.
 func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unrecorded map[string][]git.Commit) error {
 	for _, c := range slices.Concat(slices.Collect(maps.Values(unrecorded))...) {
-		known, err := hosting.LoadFact[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(c.SHA))
+		known, err := QueueStatusesFact(c.SHA).Load(ctx, w.Facts, client.Repo)
 		if err == nil && !known.Landed() {
 			err = w.SetQueueStatuses(ctx, client, c.SHA, known, func(string) pullview.Status {
 				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: mergestatus.Recording}
@@ -71,7 +73,7 @@ func (s QueueStatuses) Landed() bool {
 // ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
 // belongs to no place of the branch gets the worst of them.
 func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
-	known, err := hosting.LoadFact[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(change.MergeCommit))
+	known, err := QueueStatusesFact(change.MergeCommit).Load(ctx, w.Facts, client.Repo)
 	if err != nil || len(known) == 0 || len(views) == 0 {
 		return err
 	}

@@ -19,7 +19,7 @@ func TestAQueuesCommitFollowsItsPullRequestUntilARunReports(t *testing.T) {
 	t.Parallel()
 	const sha = "queued"
 	ctx, forge := t.Context(), looptest.Statuses{Posted: map[string]forges.Status{}}
-	r, client, at := Writer{Host: &hosting.Host{Stage: &stage.Stage{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}, &repository.Client{Forge: forge}, place{}
+	r, client, at := Writer{Host: &hosting.Host{Stage: &stage.Stage{}, Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}, &repository.Client{Forge: forge}, place{}
 	expect := func(want string, err error) {
 		t.Helper()
 		if got := forge.Posted[sha+" chant/apply"].Description; err != nil || got != want {

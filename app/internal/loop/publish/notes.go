@@ -17,7 +17,7 @@ import (
 // Show publishes the views; a failure in one does not stop the others. incomplete is the
 // error that deriving them ended with: places without a view then stay as they are.
 func (w Writer) Show(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, incomplete error) error {
-	before, err := pullview.PullStates(ctx, w.Poster.Posts, client.Repo, change.Number)
+	before, err := pullview.StatesFact(change.Number).Load(ctx, w.Facts, client.Repo)
 	if err != nil {
 		return errors.Join(incomplete, err)
 	}

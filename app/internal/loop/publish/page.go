@@ -3,7 +3,6 @@ package publish
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/comments/note"
 )
@@ -16,8 +15,8 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 	if p.Job != nil || len(published) == 0 {
 		return nil
 	}
-	target := pullview.PageTarget(p.change.Number)
-	page, err := hosting.LoadFact[pullview.Page](ctx, p.Poster.Posts, p.client.Repo, target)
+	fact := pullview.PageFact(p.change.Number)
+	page, err := fact.Load(ctx, p.Facts, p.client.Repo)
 	if err != nil {
 		return err
 	}
@@ -31,5 +30,5 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 		page.Heading = note.PullHeading(shown)
 		page.Step = note.PullStep(shown)
 	}
-	return hosting.SaveChangedFact(ctx, p.Poster.Posts, p.client.Repo, target, page)
+	return fact.SaveIfChanged(ctx, p.Facts, p.client.Repo, page)
 }

@@ -216,7 +216,7 @@ func (p *pull) showStatuses(ctx context.Context) (err error) {
 		}
 		return err
 	}
-	posted, err := hosting.LoadFact[claims](ctx, p.Poster.Posts, p.client.Repo, claimsTarget(p.change.Head))
+	posted, err := claimsFact(p.change.Head).Load(ctx, p.Facts, p.client.Repo)
 	if err != nil {
 		return err
 	}

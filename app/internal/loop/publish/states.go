@@ -15,7 +15,7 @@ import (
 
 // SaveStandings stores the state of a merged pull request in each place, and reports whether it was waiting before.
 func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engine.Change, fingerprint string, views []pullview.View) (waited bool, _ error) {
-	before, err := hosting.LoadFact[pullview.Standings](ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number))
+	before, err := pullview.StandingsFact(change.Number).Load(ctx, w.Facts, repo)
 	if err != nil {
 		return false, err
 	}
@@ -23,7 +23,7 @@ func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engi
 	for _, v := range views {
 		now.Entries = append(now.Entries, mergestatus.Entry{Place: hosting.PlaceOf(v.At), Standing: v.Standing, Merge: cmp.Or(v.Commit, change.MergeCommit), Pull: change.Number})
 	}
-	return before.Waits(), hosting.SaveChangedFact(ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number), now)
+	return before.Waits(), pullview.StandingsFact(change.Number).SaveIfChanged(ctx, w.Facts, repo, now)
 }
 
 func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []pullview.View, before []pullview.PullState, form project.Combined) error {
@@ -58,5 +58,5 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 	if slices.Equal(states, before) {
 		return nil
 	}
-	return hosting.SaveFact(ctx, w.Poster.Posts, repo, pullview.StatesTarget(change.Number), states)
+	return pullview.StatesFact(change.Number).Save(ctx, w.Facts, repo, states)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -18,7 +17,7 @@ import (
 // SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
 // views are complete, other places keep their waits.
 func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) error {
-	before, err := hosting.LoadFact[[]pullview.Unapplied](ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number))
+	before, err := pullview.UnappliedFact(change.Number).Load(ctx, w.Facts, client.Repo)
 	if err != nil {
 		return err
 	}
@@ -48,7 +47,7 @@ func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change
 	if err != nil || slices.Equal(now, before) {
 		return err
 	}
-	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number), now)
+	return pullview.UnappliedFact(change.Number).Save(ctx, w.Facts, client.Repo, now)
 }
 
 // announceWait mentions the author once if checks have failed or are missing, because editing the note notifies nobody. If

@@ -2,11 +2,11 @@ package pullview
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -22,8 +22,10 @@ type Page struct {
 	Events  []Event            `json:"events,omitempty"`
 }
 
-// PageTarget is the storage key of the Page of a pull request.
-func PageTarget(number int) string { return fmt.Sprintf("page:%d", number) }
+// PageFact stores the Page of a pull request.
+func PageFact(number int) hosting.Fact[Page] {
+	return hosting.PullFact[Page]("page", number)
+}
 
 // Event is something that has happened to a pull request. Env is "" if it concerns the whole.
 type Event struct {

@@ -1,10 +1,10 @@
 package pullview
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 )
 
@@ -19,14 +19,20 @@ type Standings struct {
 	AwaitsApply bool `json:"awaitsApply,omitempty"`
 }
 
-// StandingsTarget is the storage key of the Standings of a pull request.
-func StandingsTarget(number int) string { return fmt.Sprintf("standings:%d", number) }
+// StandingsFact stores the Standings of a pull request.
+func StandingsFact(number int) hosting.Fact[Standings] {
+	return hosting.PullFact[Standings]("standings", number)
+}
 
-// PushesTarget is the storage key of the Standings of a branch.
-func PushesTarget(branch string) string { return "pushes:" + branch }
+// PushesFact stores the Standings of a branch.
+func PushesFact(branch string) hosting.Fact[Standings] {
+	return hosting.NewFact[Standings]("pushes", branch)
+}
 
-// PendingTarget is the storage key of the commits of a place whose statuses have not succeeded.
-func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
+// PendingFact stores the commits of a place whose statuses have not succeeded.
+func PendingFact(at place) hosting.Fact[[]string] {
+	return hosting.NewFact[[]string]("pending", at.Env.Name, at.Member)
+}
 
 // Waits reports whether the pull request waits in any place.
 func (s Standings) Waits() bool {
@@ -44,5 +50,7 @@ type Unapplied struct {
 	MergedAt time.Time `json:"mergedAt"`
 }
 
-// UnappliedTarget is the key that a pull request's waits are stored under.
-func UnappliedTarget(number int) string { return fmt.Sprintf("unapplied:%d", number) }
+// UnappliedFact stores why a merged pull request has not applied.
+func UnappliedFact(number int) hosting.Fact[[]Unapplied] {
+	return hosting.PullFact[[]Unapplied]("unapplied", number)
+}

@@ -1,8 +1,6 @@
 package pullview
 
 import (
-	"context"
-	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -104,12 +102,9 @@ func PlaceOf(p PullState) repository.StatusPlace {
 	return place{Env: project.Env{Name: p.Env, Execution: p.Execution, Combined: p.Combined}, Member: p.Member, WithEnv: p.WithEnv}
 }
 
-// StatesTarget is the key that a pull request's states are stored under.
-func StatesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
-
-// PullStates reads the last published states of a pull request.
-func PullStates(ctx context.Context, posts hosting.Posts, repo engine.Repo, number int) ([]PullState, error) {
-	return hosting.LoadFact[[]PullState](ctx, posts, repo, StatesTarget(number))
+// StatesFact stores the last published states of a pull request.
+func StatesFact(number int) hosting.Fact[[]PullState] {
+	return hosting.PullFact[[]PullState]("state", number)
 }
 
 // StateAt finds the state of one environment and project.

@@ -112,12 +112,12 @@ func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit 
 
 // endApplyTrouble clears the stored reason why an apply job was failing or waiting, once its apply has started.
 func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
-	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Report.Env, a.Member)
-	t, err := hosting.LoadFact[mergestatus.Trouble](ctx, r.Poster.Posts, repo, target)
+	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Report.Env, a.Member)
+	t, err := fact.Load(ctx, r.Facts, repo)
 	if err != nil || t.Kind == "" {
 		return err
 	}
-	return hosting.SaveFact(ctx, r.Poster.Posts, repo, target, mergestatus.Trouble{})
+	return fact.Save(ctx, r.Facts, repo, mergestatus.Trouble{})
 }
 
 // queueWhileRunning queues a job that waits for the running applies, and resumes them after a crash. If an
@@ -139,7 +139,7 @@ func (r *Reconciler) ShowRetry(ctx context.Context, repo engine.Repo, run hostin
 	if !running {
 		run.ID = 0
 	}
-	err := hosting.SaveFact(ctx, r.Poster.Posts, repo, gather.RetryTarget(run.Apply.Report.Env, run.Apply.Member), run.ID)
+	err := gather.RetryFact(run.Apply.Report.Env, run.Apply.Member).Save(ctx, r.Facts, repo, run.ID)
 	r.ApplyStarted(ctx, repo, run.Apply)
 	return err
 }

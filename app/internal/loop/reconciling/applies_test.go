@@ -115,7 +115,7 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 	for _, want := range []string{"record", "record tick"} {
 		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
 		next := &queued{}
-		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: hosting.NoStore{}, Queue: next, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
+		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: hosting.NoStore{}, Queue: next, Facts: hosting.NoFacts{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 		if _, err := s.Branch(t.Context(), looptest.Cloned(t, remote), "main"); err != nil {
 			t.Fatal(err)
 		}

@@ -38,7 +38,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	wakeErr := r.wakePulls(ctx, client, branch, tip, places)
 	var storeErr error
 	if err == nil {
-		storeErr = gather.StoreFreezes(ctx, r.Poster.Posts, client, branch, places)
+		storeErr = gather.StoreFreezes(ctx, r.Facts, client, branch, places)
 	}
 	open, err = r.advance(ctx, client, branch, tip, b, err)
 	return open, errors.Join(wakeErr, storeErr, err)
@@ -203,23 +203,27 @@ func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.C
 	return errors.Join(err, r.write().SetStatuses(ctx, client, sha, r.OfServer(places), s))
 }
 
+func stoppedAtFact(branch string) hosting.Fact[hosting.Text] {
+	return hosting.NewFact[hosting.Text]("trouble", branch)
+}
+
 // saveTrouble stores the commit whose status says that recording has stopped, so that endTrouble can replace that status
 // later.
 func (r *Reconciler) saveTrouble(ctx context.Context, client *repository.Client, branch, sha string) error {
-	return r.Poster.Posts.SavePost(ctx, client.Repo, "trouble:"+branch, hosting.Post{Hash: sha})
+	return stoppedAtFact(branch).Save(ctx, r.Facts, client.Repo, hosting.Text(sha))
 }
 
 // endTrouble replaces the status that says recording has stopped, unless it is still stopped at the same commit.
 func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, branch, stoppedAt string) error {
-	last, _, err := r.Poster.Posts.Post(ctx, client.Repo, "trouble:"+branch)
-	if err != nil || last.Hash == "" || last.Hash == stoppedAt {
+	last, err := stoppedAtFact(branch).Load(ctx, r.Facts, client.Repo)
+	if err != nil || last == "" || string(last) == stoppedAt {
 		return err
 	}
 	_, places, err := r.PlacesOf(ctx, client, branch)
 	if err != nil {
 		return err
 	}
-	if err := r.showResumed(ctx, client, last.Hash, r.OfServer(places), "recording has resumed"); err != nil {
+	if err := r.showResumed(ctx, client, string(last), r.OfServer(places), "recording has resumed"); err != nil {
 		return err
 	}
 	return r.saveTrouble(ctx, client, branch, "")

@@ -48,7 +48,7 @@ func pushUnplanned(t *testing.T, remote, text string) string {
 func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	r := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
+	r := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 	fail := func(sha string) {
 		t.Helper()

@@ -38,17 +38,17 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 		return false, err
 	}
 	overtaken := hosting.Overtaken{Run: newest.ID, Commit: env.Applied.Commit, Timestamp: env.Applied.Timestamp}
-	if err := hosting.SaveChangedFact(ctx, r.Poster.Posts, client.Repo, hosting.OvertakenTarget(at.Env.Name, at.Member), overtaken); err != nil {
+	if err := hosting.OvertakenFact(at.Env.Name, at.Member).SaveIfChanged(ctx, r.Facts, client.Repo, overtaken); err != nil {
 		return true, err
 	}
-	target := "caught-up:" + at.Env.Name + ":" + at.Member
-	if shown, err := hosting.LoadFact[string](ctx, r.Poster.Posts, client.Repo, target); err != nil || shown == env.Applied.Commit {
+	fact := hosting.NewFact[string]("caught-up", at.Env.Name, at.Member)
+	if shown, err := fact.Load(ctx, r.Facts, client.Repo); err != nil || shown == env.Applied.Commit {
 		return true, err
 	}
 	if err := r.showRecorded(ctx, client, snap, at, *env.Applied, newest); err != nil {
 		return true, err
 	}
-	return true, hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, env.Applied.Commit)
+	return true, fact.Save(ctx, r.Facts, client.Repo, env.Applied.Commit)
 }
 
 // isBehind reports whether a run is from before the apply of a commit. One that is running catches up

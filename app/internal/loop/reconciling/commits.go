@@ -66,7 +66,7 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 	if err != nil || slices.Equal(facts.Tracked, tracked) {
 		return err
 	}
-	return hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at), tracked)
+	return pullview.PendingFact(at).Save(ctx, r.Facts, client.Repo, tracked)
 }
 
 // storePushes stores the state of each directly pushed commit, because it has no pull request whose reconciliation would.
@@ -75,5 +75,5 @@ func (r *Reconciler) storePushes(ctx context.Context, client *repository.Client,
 	if err != nil {
 		return err
 	}
-	return hosting.SaveChangedFact(ctx, r.Poster.Posts, client.Repo, pullview.PushesTarget(branch), pullview.Standings{Branch: branch, Entries: entries})
+	return pullview.PushesFact(branch).SaveIfChanged(ctx, r.Facts, client.Repo, pullview.Standings{Branch: branch, Entries: entries})
 }

@@ -16,13 +16,13 @@ func TestOnlyPostsThatCanBeDerivedAgainExpire(t *testing.T) {
 	const stays = "stays"
 	numbered := place{Env: project.Env{Name: "7"}}
 	for target, want := range map[string]string{
-		publish.HistoryTarget(7, pullview.View{}): "7", pullview.StatesTarget(7): "7", gather.PlanningTarget(7): "7", "reviews:7": "7",
-		gather.ReviewedTarget(7): "7", pullview.StandingsTarget(71): "71", "note:7:<!-- chant-pr:prod -->": "7",
+		publish.HistoryFact(7, pullview.View{}).Name(): "7", pullview.StatesFact(7).Name(): "7", gather.PlanningFact(7).Name(): "7", "reviews:7": "7",
+		gather.ReviewedFact(7).Name(): "7", pullview.StandingsFact(71).Name(): "71", "note:7:<!-- chant-pr:prod -->": "7",
 		"once:" + repository.CommentMarker + "call:" + project.OpPull(7, "net") + ":pr-apply -->": "7",
 		repository.CommentMarker + "stopped:7:prod: ":                                             "7",
-		gather.TickTarget("1234"):                                                                 "", "status:1234:chant/apply": "",
-		gather.DispatchTarget(numbered): stays, gather.RequestTarget(numbered): stays, gather.RetryTarget("7", ""): stays,
-		gather.RejectedTarget("7"): stays, branchMarkTarget("7"): stays, gather.FreezesTarget("7"): stays, hosting.NewsTarget("7"): stays, pullview.PushesTarget("7"): stays, "notified:7:": stays,
+		gather.TickFact("1234").Name():                                                            "", "status:1234:chant/apply": "",
+		gather.DispatchFact(numbered).Name(): stays, gather.RequestFact(numbered).Name(): stays, gather.RetryFact("7", "").Name(): stays,
+		gather.RejectedFact("7").Name(): stays, branchMarkFact("7").Name(): stays, gather.FreezesFact("7").Name(): stays, hosting.NewsFact("7").Name(): stays, pullview.PushesFact("7").Name(): stays, "notified:7:": stays,
 		"once:" + repository.CommentMarker + "owners:" + project.OpGreen("1234", "") + ":prod -->": stays,
 	} {
 		got, ok := Expires(target)

@@ -17,8 +17,8 @@ import (
 // StorePullTrouble shows operators that a waiting merge cannot be reconciled. It uses only the database, because the forge
 // may be the cause.
 func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Client, number int, t mergestatus.Trouble) error {
-	waits, waitsErr := hosting.LoadFact[[]pullview.Unapplied](ctx, r.Poster.Posts, client.Repo, pullview.UnappliedTarget(number))
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	waits, waitsErr := pullview.UnappliedFact(number).Load(ctx, r.Facts, client.Repo)
+	states, err := pullview.StatesFact(number).Load(ctx, r.Facts, client.Repo)
 	if err := errors.Join(waitsErr, err); err != nil || len(waits) == 0 {
 		return err
 	}
@@ -32,7 +32,7 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 	if err != nil || change.State == engine.Closed {
 		return err
 	}
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	states, err := pullview.StatesFact(number).Load(ctx, r.Facts, client.Repo)
 	if err != nil {
 		return err
 	}

@@ -19,16 +19,16 @@ import (
 func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	posts := looptest.Posts{}
+	facts := looptest.Facts{}
 	client := &repository.Client{}
-	r := &Reconciler{Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Poster: &hosting.Poster{Posts: posts}}}
+	r := &Reconciler{Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Facts: facts, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	trouble := mergestatus.Trouble{Kind: gather.JobSettle, Ref: "job-7", Cause: "network error"}
 	mergedAt := time.Unix(1000, 0).UTC()
 	const merged, open = 1, 2
 	err := errors.Join(
-		hosting.SaveFact(ctx, posts, client.Repo, pullview.StatesTarget(merged), []pullview.PullState{{Env: "dev", Closed: true, Done: true}, {Env: "test", Closed: true}, {Env: "prod", Closed: true}}),
-		hosting.SaveFact(ctx, posts, client.Repo, pullview.UnappliedTarget(merged), []pullview.Unapplied{{Env: "test", Reason: mergestatus.ReasonRecording, Title: "Change", MergedAt: mergedAt}}),
-		hosting.SaveFact(ctx, posts, client.Repo, pullview.StatesTarget(open), []pullview.PullState{{Env: "prod"}}),
+		pullview.StatesFact(merged).Save(ctx, facts, client.Repo, []pullview.PullState{{Env: "dev", Closed: true, Done: true}, {Env: "test", Closed: true}, {Env: "prod", Closed: true}}),
+		pullview.UnappliedFact(merged).Save(ctx, facts, client.Repo, []pullview.Unapplied{{Env: "test", Reason: mergestatus.ReasonRecording, Title: "Change", MergedAt: mergedAt}}),
+		pullview.StatesFact(open).Save(ctx, facts, client.Repo, []pullview.PullState{{Env: "prod"}}),
 	)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
 		if err := StorePullTrouble(ctx, r, client, number, trouble); err != nil {
 			t.Fatal(err)
 		}
-		got, err := hosting.LoadFact[[]pullview.Unapplied](ctx, posts, client.Repo, pullview.UnappliedTarget(number))
+		got, err := pullview.UnappliedFact(number).Load(ctx, facts, client.Repo)
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("#%d: %v\n%s", number, err, diff)
 		}

@@ -26,7 +26,7 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	if err == nil {
 		views, err = r.Reader().MergedViews(ctx, client, change, tip)
 	}
-	before, statesErr := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	before, statesErr := pullview.StatesFact(change.Number).Load(ctx, r.Facts, client.Repo)
 	if err != nil {
 		err = errors.Join(err, r.write().ShowMerged(ctx, client, change, views, before))
 	}

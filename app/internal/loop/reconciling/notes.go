@@ -12,7 +12,7 @@ import (
 
 // RestoreNotes reconciles a pull request whose note was deleted. listed are its comments.
 func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client, number int, listed []forges.Comment) error {
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	states, err := pullview.StatesFact(number).Load(ctx, r.Facts, client.Repo)
 	for _, state := range states {
 		if err != nil || state.Done {
 			continue

@@ -16,12 +16,12 @@ import (
 )
 
 // saveObstacle stores an obstacle, and returns the previous one.
-func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, target string, o gather.Obstacle) (gather.Obstacle, error) {
-	was, err := r.Reader().ObstacleAt(ctx, client, target)
+func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, fact hosting.Fact[gather.Obstacle], o gather.Obstacle) (gather.Obstacle, error) {
+	was, err := r.Reader().ObstacleAt(ctx, client, fact)
 	if err != nil || was.Same(o) && o.Rejected == nil {
 		return was, err
 	}
-	return was, hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, o)
+	return was, fact.Save(ctx, r.Facts, client.Repo, o)
 }
 
 // Ticked stores which commits have failed checks or a rejected green tag, and has the branch reconciled if that changed.
@@ -33,7 +33,7 @@ func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, bran
 		if j.Revoked {
 			now = gather.Obstacle{Revoked: true}
 		}
-		was, err := r.saveObstacle(ctx, client, gather.TickTarget(j.Commit), now)
+		was, err := r.saveObstacle(ctx, client, gather.TickFact(j.Commit), now)
 		changed = changed || j.Tag != nil || !was.Same(now)
 		switch {
 		case err != nil:
@@ -77,7 +77,7 @@ func (r *Reconciler) showStopped(ctx context.Context, client *repository.Client,
 		return err
 	}
 	o := gather.Obstacle{Rejected: why, Ledger: snap.Tip()}
-	was, err := r.saveObstacle(ctx, client, gather.RejectedTarget(branch), o)
+	was, err := r.saveObstacle(ctx, client, gather.RejectedFact(branch), o)
 	if err == nil && !was.Same(o) { // the job that has stopped may be the branch's own
 		err = errors.Join(r.Wake(ctx, client.Repo, branch), r.WakeMerges(ctx, client.Repo, branch))
 	}

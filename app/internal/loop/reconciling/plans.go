@@ -168,7 +168,7 @@ func (r *Reconciler) announcePlan(ctx context.Context, repo engine.Repo, change 
 	done := make(chan struct{})
 	timer := time.AfterFunc(announceAfter, func() {
 		defer close(done)
-		err := errors.Join(hosting.SaveFact(ctx, r.Poster.Posts, repo, gather.PlanningTarget(change.Number), gather.PlanningKey(change)), r.Queue.Raise(ctx, repo, hosting.PullOf(change.Number)))
+		err := errors.Join(gather.PlanningFact(change.Number).Save(ctx, r.Facts, repo, gather.PlanningKey(change)), r.Queue.Raise(ctx, repo, hosting.PullOf(change.Number)))
 		if err != nil && ctx.Err() == nil {
 			r.Fault(ctx, fmt.Errorf("announcing the plan of #%d: %w", change.Number, err))
 		}

@@ -116,7 +116,7 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	var order []string
 	client.Forge = &orderForge{order: &order}
 	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): hosting.Post{Hash: "said"}}
-	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &hosting.Poster{Posts: posted}}}
+	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: posted}}}
 	done := &PlannedChange{prefetched: &prefetched{}}
 	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}
 	s.prefetch(t.Context(), client, engine.Change{Number: 3, Head: "head", BaseBranch: "main"}, places, done.prefetched)

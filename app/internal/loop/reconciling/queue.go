@@ -61,7 +61,7 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 // passQueuedApplies sets successful apply statuses on a merge queue's commit, because a branch protection may require them.
 // A commit that is already on its branch must not get them.
 func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.Client, sha string, places []place, landed bool) error {
-	known, err := hosting.LoadFact[publish.QueueStatuses](ctx, r.Poster.Posts, client.Repo, publish.QueueStatusesTarget(sha))
+	known, err := publish.QueueStatusesFact(sha).Load(ctx, r.Facts, client.Repo)
 	if err != nil || landed || len(known) > 0 && known.Landed() {
 		return err
 	}

@@ -67,7 +67,7 @@ func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 			t.Parallel()
 			forge := &queueForge{change: c.change, posted: map[string]forges.StatusState{}}
 			next := &queueNext{}
-			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Facts: hosting.NoFacts{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 			client := looptest.Cloned(t, remote)
 			client.Forge, client.DefaultBranch = forge, "main"
 			if err := s.MergeQueue(t.Context(), client, sha); err != nil {

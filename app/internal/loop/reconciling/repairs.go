@@ -26,8 +26,10 @@ type StoredRepair struct {
 	Apply *applying.Apply `json:"apply,omitempty"`
 }
 
-// RepairsTarget is the storage key of the recent repairs of an environment and project.
-func RepairsTarget(env, member string) string { return "repairs:" + env + ":" + member }
+// RepairsFact stores the recent repairs of an environment and project.
+func RepairsFact(env, member string) hosting.Fact[[]StoredRepair] {
+	return hosting.NewFact[[]StoredRepair]("repairs", env, member)
+}
 
 // RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.
 func RepairPath(repoKey, member string, r record.Repair) string {
@@ -55,8 +57,8 @@ func (r *Reconciler) RepairURL(repo engine.Repo, member string, repair record.Re
 
 // storeRepair saves a result for its page, and drops the expired ones.
 func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member string, result repairing.Result) error {
-	target := RepairsTarget(result.Env, member)
-	all, err := hosting.LoadFact[[]StoredRepair](ctx, r.Poster.Posts, repo, target)
+	fact := RepairsFact(result.Env, member)
+	all, err := fact.Load(ctx, r.Facts, repo)
 	if err != nil {
 		return err
 	}
@@ -65,7 +67,7 @@ func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member s
 	if result.Open() {
 		stored.Apply = result.Apply
 	}
-	return hosting.SaveFact(ctx, r.Poster.Posts, repo, target, append(all, stored))
+	return fact.Save(ctx, r.Facts, repo, append(all, stored))
 }
 
 // PublishRepair posts the result of a run on the repair's pull request. Each new state gets a new

@@ -17,12 +17,12 @@ import (
 func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
 	now := pullview.Standings{Branch: change.BaseBranch}
 	now.AwaitsApply = slices.ContainsFunc(views, func(v pullview.View) bool { return len(v.Note.Applying) > 0 })
-	target := pullview.StandingsTarget(change.Number)
-	last, err := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+	fact := pullview.StandingsFact(change.Number)
+	last, err := fact.Load(ctx, r.Facts, client.Repo)
 	if err != nil || last.AwaitsApply == now.AwaitsApply {
 		return err
 	}
-	if err := hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, now); err != nil || !now.AwaitsApply {
+	if err := fact.Save(ctx, r.Facts, client.Repo, now); err != nil || !now.AwaitsApply {
 		return err
 	}
 	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored

@@ -25,7 +25,7 @@ func (r *Reconciler) reuseOf(ctx context.Context, repo engine.Repo, change engin
 
 // justReopened reports whether a pull request was closed, and has had no plan since.
 func (r *Reconciler) justReopened(ctx context.Context, repo engine.Repo, number int, places []place) (bool, error) {
-	retired, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.ClosedFact(number).Load(ctx, r.Facts, repo)
 	if err != nil || retired == 0 {
 		return false, err
 	}

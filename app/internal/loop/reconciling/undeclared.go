@@ -17,7 +17,7 @@ import (
 // showOutside handles a pull request into a branch without a declaration. It withdraws the plans and statuses from when
 // there was one, and otherwise sets only a status that the merge requires.
 func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client, change engine.Change, plans []hosting.Plan) error {
-	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	states, err := pullview.StatesFact(change.Number).Load(ctx, r.Facts, client.Repo)
 	if err != nil {
 		return err
 	}

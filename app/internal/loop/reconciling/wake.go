@@ -33,7 +33,9 @@ type branchMark struct {
 	Bases map[string]string `json:"bases"`
 }
 
-func branchMarkTarget(branch string) string { return "seen:" + branch }
+func branchMarkFact(branch string) hosting.Fact[branchMark] {
+	return hosting.NewFact[branchMark]("seen", branch)
+}
 
 // waker reconciles the pull requests whose facts have changed since they were last derived.
 type waker struct {
@@ -46,7 +48,7 @@ type waker struct {
 
 // wakePulls does nothing for a branch that has never deployed.
 func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, branch, tip string, places []place) error {
-	last, err := hosting.LoadFact[branchMark](ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch))
+	last, err := branchMarkFact(branch).Load(ctx, r.Facts, client.Repo)
 	if err != nil || len(places) == 0 && last.Facts == "" {
 		return err
 	}
@@ -68,7 +70,7 @@ func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, b
 	if err != nil {
 		return err
 	}
-	return hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch), w.now)
+	return branchMarkFact(branch).Save(ctx, r.Facts, client.Repo, w.now)
 }
 
 // wakeWaiting reconciles the waiting merges whose state is outdated. After a new tip that includes those of other branches,
@@ -89,7 +91,7 @@ func (r *Reconciler) WakeMerges(ctx context.Context, repo engine.Repo, branch st
 
 func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdated func(pullview.Standings) bool) error {
 	return r.Queue.RaisePulls(ctx, repo, func(number int) (bool, error) {
-		s, err := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, repo, pullview.StandingsTarget(number))
+		s, err := pullview.StandingsFact(number).Load(ctx, r.Facts, repo)
 		return s.Waits() && outdated(s), err
 	})
 }
@@ -124,7 +126,7 @@ func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at pla
 }
 
 func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error {
-	s, err := hosting.LoadFact[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
+	s, err := pullview.StandingsFact(number).Load(ctx, w.Facts, w.client.Repo)
 	ended := slices.ContainsFunc(s.Entries, func(e mergestatus.Entry) bool {
 		abandoned := e.Outcome == note.Failure // its environment may be declared again
 		endedForGood := e.State == mergestatus.Ended && !abandoned
@@ -150,7 +152,7 @@ func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
 			continue
 		}
 		lines, linesErr := guards.GateLines(snap, prefix, op)
-		states, statesErr := pullview.PullStates(ctx, w.Poster.Posts, w.client.Repo, number)
+		states, statesErr := pullview.StatesFact(number).Load(ctx, w.Facts, w.client.Repo)
 		err = errors.Join(err, linesErr, statesErr)
 		endsInRevocation := len(lines) > 0 && lines[len(lines)-1].RevokedBy != ""
 		closed := len(states) > 0 && states[0].Closed
@@ -183,7 +185,7 @@ func (w *waker) changedOnLedger(ctx context.Context, tip string) (files []string
 // raiseOpenPulls reconciles the open pull requests into a branch after a new tip, an apply, or a change of the frozen and
 // stopped roots.
 func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
-	target := "open-pulls:" + branch
+	fact := hosting.NewFact[hosting.Text]("open-pulls", branch)
 	var state strings.Builder
 	rules, err := gather.CentralKey(ctx, client, snap)
 	if err != nil {
@@ -205,13 +207,13 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 		}
 		state.WriteString(held)
 	}
-	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state.String() {
+	if last, err := fact.Load(ctx, r.Facts, client.Repo); err != nil || string(last) == state.String() {
 		return err
 	}
 	if err := r.raisePullsInto(ctx, client, branch); err != nil {
 		return err
 	}
-	return r.Poster.Posts.SavePost(ctx, client.Repo, target, hosting.Post{Hash: state.String()})
+	return fact.Save(ctx, r.Facts, client.Repo, hosting.Text(state.String()))
 }
 
 // raisePullsInto reconciles the known pull requests that are open against a branch.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -37,7 +36,7 @@ func (s *site) awaitApproval(repo engine.Repo, row note.Row) report.Line {
 }
 
 func (s *site) saveStates(repo engine.Repo, number int, states ...pullview.PullState) {
-	must(s.t, hosting.SaveFact(s.t.Context(), s.server.Facts, repo, pullview.StatesTarget(number), states))
+	must(s.t, pullview.StatesFact(number).Save(s.t.Context(), s.server.Facts, repo, states))
 }
 
 func TestOnlyThoseWhoCanApproveAreLedToAButton(t *testing.T) {

@@ -2,12 +2,11 @@ package httpd
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/pages"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -18,27 +17,20 @@ func (h *overviewPages) frozen(ctx context.Context, repos []store.Repo) (rows []
 		return nil, err
 	}
 	branches := inventory.Branches(subjects)
-	var keys []store.PostKey
+	var keys []storage.RepoFact[[]gather.Freeze]
 	byKey := map[string]store.Repo{}
 	for _, repo := range repos {
 		byKey[repo.Key()] = repo
 		for _, branch := range branches[repo.Key()] {
-			keys = append(keys, store.PostKey{RepoKey: repo.Key(), Target: gather.FreezesTarget(branch)})
+			keys = append(keys, storage.FactOf(repo.Key(), gather.FreezesFact(branch)))
 		}
 	}
-	stored, err := h.facts.Said.Hashes(ctx, keys)
+	stored, err := storage.LoadFacts(ctx, h.facts.DB, keys)
 	if err != nil {
 		return nil, err
 	}
 	for _, key := range keys {
-		if stored[key] == "" {
-			continue
-		}
-		var freezes []gather.Freeze
-		if err := json.Unmarshal([]byte(stored[key]), &freezes); err != nil {
-			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
-		}
-		for _, f := range freezes {
+		for _, f := range stored[key] {
 			rows = append(rows, frozenRow(byKey[key.RepoKey], f))
 		}
 	}

@@ -2,8 +2,6 @@ package httpd
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"net/http"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
@@ -18,23 +16,19 @@ func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo
 	if err != nil {
 		return row, run, repo, err
 	}
-	lapses, err := gather.LoadLapses(r.Context(), c.facts, repo.Repo, row.Env, row.Member)
+	lapses, err := gather.LapsesFact(row.Env, row.Member).Load(r.Context(), c.facts, repo.Repo)
 	return row, lapses.In(run), repo, err
 }
 
 // lapsesOf reads those of some runs in one query, by run.
 func (gr *gateReader) lapsesOf(ctx context.Context, runs []storage.ListedRun) (map[int64]gather.Lapses, error) {
-	keys := make([]store.PostKey, len(runs))
+	keys := make([]storage.RepoFact[gather.Lapses], len(runs))
 	for i, run := range runs {
-		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: gather.LapsesTarget(run.Env, run.Member)}
+		keys[i] = storage.FactOf(run.RepoKey, gather.LapsesFact(run.Env, run.Member))
 	}
-	stored, err := gr.facts.Said.Hashes(ctx, keys)
+	stored, err := storage.LoadFacts(ctx, gr.facts.DB, keys)
 	all := map[int64]gather.Lapses{}
-	for key, text := range stored {
-		var l gather.Lapses
-		if err := json.Unmarshal([]byte(text), &l); err != nil {
-			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
-		}
+	for _, l := range stored {
 		all[l.Run] = l
 	}
 	return all, err

@@ -27,8 +27,8 @@ type storedPull struct {
 }
 
 func (c *catalog) readPull(ctx context.Context, repo store.Repo, number int) (storedPull, error) {
-	states, statesErr := pullview.PullStates(ctx, c.facts, repo.Repo, number)
-	page, err := hosting.LoadFact[pullview.Page](ctx, c.facts, repo.Repo, pullview.PageTarget(number))
+	states, statesErr := pullview.StatesFact(number).Load(ctx, c.facts, repo.Repo)
+	page, err := pullview.PageFact(number).Load(ctx, c.facts, repo.Repo)
 	if err := errors.Join(statesErr, err); err != nil {
 		return storedPull{}, err
 	}

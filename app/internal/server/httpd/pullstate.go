@@ -18,7 +18,7 @@ func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
 
 // addPullState adds the state that the note and the status show.
 func (h *pullPages) addPullState(ctx context.Context, page *pages.Plan, repo engine.Repo, plan hosting.Plan) error {
-	states, err := pullview.PullStates(ctx, h.facts, repo, page.PR)
+	states, err := pullview.StatesFact(page.PR).Load(ctx, h.facts, repo)
 	state, found := pullview.StateAt(states, plan.Env, plan.Member)
 	if err != nil || !found {
 		return err

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -24,7 +23,7 @@ func (s *site) waitingRepair(repo engine.Repo, requested time.Time) string {
 	run.Apply.Correction = &applying.Correction{}
 	request := record.Repair{Number: 1, Env: "prod", Root: "net", Replace: []string{"<b>"}, PR: 1, At: requested, Status: record.RepairWaiting}
 	stored := []reconciling.StoredRepair{{Request: request, Apply: run.Apply}}
-	must(s.t, hosting.SaveFact(s.t.Context(), s.server.Facts, repo, reconciling.RepairsTarget("prod", ""), stored))
+	must(s.t, reconciling.RepairsFact("prod", "").Save(s.t.Context(), s.server.Facts, repo, stored))
 	return reconciling.RepairPath(repo.Key(), "", request)
 }
 

@@ -2,8 +2,6 @@ package httpd
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 
@@ -11,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
@@ -26,26 +25,20 @@ type rootStanding struct {
 
 // storedStandings reads those of the unfinished pull requests and of the branches in one query, by repository.
 func (rr *rootReader) storedStandings(ctx context.Context, subjects []store.SubjectState) (map[string][]mergestatus.Entry, error) {
-	var keys []store.PostKey
+	var keys []storage.RepoFact[pullview.Standings]
 	for _, subject := range subjects {
 		number, _ := strconv.Atoi(subject.Name) // a pull request's name is its number
 		switch subject.Kind {
 		case store.SubjectPull:
-			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: pullview.StandingsTarget(number)})
+			keys = append(keys, storage.FactOf(subject.RepoKey, pullview.StandingsFact(number)))
 		case store.SubjectBranch:
-			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: pullview.PushesTarget(subject.Name)})
+			keys = append(keys, storage.FactOf(subject.RepoKey, pullview.PushesFact(subject.Name)))
 		}
 	}
-	texts, err := rr.facts.Said.Hashes(ctx, keys)
+	stored, err := storage.LoadFacts(ctx, rr.facts.DB, keys)
 	all := map[string][]mergestatus.Entry{}
 	for _, key := range keys {
-		var stored pullview.Standings
-		if text, found := texts[key]; found {
-			if err := json.Unmarshal([]byte(text), &stored); err != nil {
-				return nil, fmt.Errorf("reading %s: %w", key.Target, err)
-			}
-		}
-		all[key.RepoKey] = append(all[key.RepoKey], stored.Entries...)
+		all[key.RepoKey] = append(all[key.RepoKey], stored[key].Entries...)
 	}
 	return all, err
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/server/storage"
@@ -24,7 +23,7 @@ func TestTheOverviewListsUnappliedMerges(t *testing.T) {
 		return err
 	}))
 	stuck := pullview.Unapplied{Env: "prod", Reason: mergestatus.ReasonJobFailing, Status: "the record job keeps failing", Title: "<b>Resize</b>", MergedAt: s.now}
-	must(t, hosting.SaveFact(ctx, storage.New(s.db, time.Now), repo, pullview.UnappliedTarget(7), []pullview.Unapplied{stuck}))
+	must(t, pullview.UnappliedFact(7).Save(ctx, storage.New(s.db, time.Now), repo, []pullview.Unapplied{stuck}))
 	page := s.operator().get("/").body
 	for _, want := range []string{"Merged, and not applied", "#7 &lt;b&gt;Resize", `<span class="status bad">job-failing</span> the record job keeps failing`} {
 		if !strings.Contains(page, want) {

@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -234,7 +233,7 @@ func (tr tour) freeze() {
 	_, _, err := tr.server.Facts.Subjects.Raise(ctx, tr.db.Write, store.Subject{RepoKey: tr.repo.Key(), Kind: store.SubjectBranch, Name: "main"}, tr.now)
 	must(tr.t, err)
 	hold := record.Hold{Cause: record.Frozen, Except: []string{"dns"}, By: tr.instance.Principal("lead"), Reason: "release week in infra", Timestamp: day(1)}
-	must(tr.t, hosting.SaveFact(ctx, tr.server.Facts, tr.repo, gather.FreezesTarget("main"), []gather.Freeze{{Env: "prod", Hold: hold}}))
+	must(tr.t, gather.FreezesFact("main").Save(ctx, tr.server.Facts, tr.repo, []gather.Freeze{{Env: "prod", Hold: hold}}))
 }
 
 // The server neither plans nor applies such an environment, so it offers only to approve and to freeze.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"slices"
@@ -68,18 +67,13 @@ func (g *deliveryBatch) announced(ctx context.Context, site *repository.Client, 
 
 // editUnreadTx edits the list, and returns the items that hold back fewer applies than before.
 func (u *UnreadItems) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
-	err := u.facts.Said.Edit(ctx, tx, repo.Key(), hosting.UnreadTarget, u.now(), func(stored string) (string, error) {
-		var before unread.List
-		if err := json.Unmarshal([]byte(cmp.Or(stored, "null")), &before); err != nil {
-			return "", err
-		}
+	err := storage.FactOf(repo.Key(), hosting.UnreadFact()).EditTx(ctx, u.db, tx, u.now(), func(before unread.List) unread.List {
 		after := edit(before)
 		released = before.Where(func(i unread.Item) bool {
 			now, found := after.Find(i)
 			return len(i.Stops) > 0 && (!found || !slices.Equal(now.Stops, i.Stops))
 		})
-		data, err := json.Marshal(after)
-		return string(data), err
+		return after
 	})
 	return released, err
 }

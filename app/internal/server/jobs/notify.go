@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -120,7 +119,7 @@ func (n *announcer) notifyApply(ctx context.Context, site *repository.Client, a 
 	if announced, err := n.loop.WasAnnounced(ctx, site, a); err != nil || announced {
 		return func(*sql.Tx, int64) error { return nil }, err
 	}
-	told, err := hosting.LoadFact[mergestatus.Calls](ctx, n.facts, site.Repo, notifiedTarget(a))
+	told, err := notifiedFact(a).Load(ctx, n.facts, site.Repo)
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +144,7 @@ func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client,
 		return nil
 	}
 	stops, stopsErr := applying.UnrecordedStops(ctx, site, a)
-	told, err := hosting.LoadFact[mergestatus.Calls](ctx, n.facts, site.Repo, notifiedTarget(a))
+	told, err := notifiedFact(a).Load(ctx, n.facts, site.Repo)
 	reasons := mergestatus.Calls{}
 	maps.Copy(reasons, told)
 	for root, stop := range stops {
@@ -166,13 +165,14 @@ func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client,
 	return n.db.InTx(ctx, func(tx *sql.Tx) error { return write(tx, runID) })
 }
 
-func notifiedTarget(a *applying.Apply) string { return "notified:" + a.Report.Env + ":" + a.Member }
+func notifiedFact(a *applying.Apply) hosting.Fact[mergestatus.Calls] {
+	return hosting.NewFact[mergestatus.Calls]("notified", a.Report.Env, a.Member)
+}
 
 // notifyRun returns a write that queues some notifications of an apply. It stores why each root is stuck, so that this is
 // not announced twice.
 func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told mergestatus.Calls) (func(tx *sql.Tx, runID int64) error, error) {
-	stored, err := json.Marshal(told)
-	err = errors.Join(err, n.addPulls(ctx, repo, events))
+	err := n.addPulls(ctx, repo, events)
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
 			e.Env = a.Report.Env
@@ -186,16 +186,16 @@ func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying
 		if a.Fresh { // the next run says what is stuck
 			return nil
 		}
-		return n.facts.Said.Put(ctx, tx, repo.Key(), notifiedTarget(a), store.Post{Hash: string(stored), PostedAt: n.now()})
+		return storage.FactOf(repo.Key(), notifiedFact(a)).SaveTx(ctx, n.db, tx, told, n.now())
 	}, err
 }
 
 // AnnounceRecorded implements hosting.Announcer.
 func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
 	events := []notify.Event{recordedEvent(token, changes)}
-	target := "announced:" + changes.Env + ":" + member
-	last, _, err := n.facts.Post(ctx, repo, target)
-	if err != nil || last.Hash == token || len(events[0].Roots) == 0 {
+	fact := hosting.NewFact[hosting.Text]("announced", changes.Env, member)
+	last, err := fact.Load(ctx, n.facts, repo)
+	if err != nil || string(last) == token || len(events[0].Roots) == 0 {
 		return err
 	}
 	if err := n.addPulls(ctx, repo, events); err != nil {
@@ -207,7 +207,7 @@ func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, memb
 		if err := n.notifyTx(ctx, tx, repo, events[0]); err != nil {
 			return err
 		}
-		return n.facts.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: token, PostedAt: n.now()})
+		return storage.FactOf(repo.Key(), fact).SaveTx(ctx, n.db, tx, hosting.Text(token), n.now())
 	})
 }
 

@@ -72,41 +72,41 @@ type troubleMiddleware struct {
 // Work implements rivertype.WorkerMiddleware.
 func (m *troubleMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	a := argsOf(job)
-	target := ""
+	var fact hosting.Fact[mergestatus.Trouble]
 	switch job.Kind {
 	case gather.StageRecord, gather.JobTick, project.StageApply:
-		target = gather.TroubleTarget(job.Kind, a.Branch, a.Env, a.Member)
+		fact = gather.TroubleFact(job.Kind, a.Branch, a.Env, a.Member)
 	case gather.JobSettle:
 		if a.Subject == store.SubjectBranch {
-			target = gather.TroubleTarget(job.Kind, a.Name, "", "")
+			fact = gather.TroubleFact(job.Kind, a.Name, "", "")
 		}
 	}
 	err := do(ctx)
 	t := troubleOf(job, err, m.jobs.Stage.Now())
 	tooEarly := err != nil && t.Kind == "" // the stored reason stays until this one is worth showing
-	if target == "" || tooEarly || ctx.Err() != nil {
+	if fact.Name() == "" || tooEarly || ctx.Err() != nil {
 		return err
 	}
-	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), cmp.Or(a.Branch, a.Name), target, t); saveErr != nil {
+	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), cmp.Or(a.Branch, a.Name), fact, t); saveErr != nil {
 		m.jobs.Log.WarnContext(ctx, "cannot store the state of a job", "error", saveErr)
 	}
 	return err
 }
 
 // saveTrouble stores why a job fails or waits, and has its branch reconciled. The zero Trouble clears it.
-func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, t mergestatus.Trouble) error {
+func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch string, fact hosting.Fact[mergestatus.Trouble], t mergestatus.Trouble) error {
 	repo, err := j.Repos.Get(ctx, repoKey)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	before, err := hosting.LoadFact[mergestatus.Trouble](ctx, j.Facts, repo.Repo, target)
+	before, err := fact.Load(ctx, j.Facts, repo.Repo)
 	unchanged := before.Kind == t.Kind && before.Holder == t.Holder && before.Cause == t.Cause && before.Ledger == t.Ledger
 	if err != nil || unchanged {
 		return err
 	}
-	if err := hosting.SaveFact(ctx, j.Facts, repo.Repo, target, t); err != nil {
+	if err := fact.Save(ctx, j.Facts, repo.Repo, t); err != nil {
 		return err
 	}
 	if t.Kind == gather.JobSettle {
@@ -117,12 +117,12 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, 
 
 // endLeaseWait clears the stored reason of an apply job that has waited for its lease, and now has it.
 func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
-	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
-	t, err := hosting.LoadFact[mergestatus.Trouble](ctx, j.Facts, repo, target)
+	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Env, a.Member)
+	t, err := fact.Load(ctx, j.Facts, repo)
 	if err != nil || t.Holder == "" {
 		return err
 	}
-	return j.saveTrouble(ctx, a.RepoKey, a.Branch, target, mergestatus.Trouble{})
+	return j.saveTrouble(ctx, a.RepoKey, a.Branch, fact, mergestatus.Trouble{})
 }
 
 // showFailure shows operators and a pull request that its reconciliation keeps failing.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -15,7 +16,7 @@ import (
 func (q *Queue) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches ...string) error {
 	var subjects []store.Subject
 	for _, branch := range slices.Sorted(slices.Values(branches)) {
-		if err := q.facts.Said.Put(ctx, tx, repoKey, hosting.NewsTarget(branch), store.Post{Hash: rand.Text(), PostedAt: q.now()}); err != nil {
+		if err := storage.FactOf(repoKey, hosting.NewsFact(branch)).SaveTx(ctx, q.db, tx, hosting.Text(rand.Text()), q.now()); err != nil {
 			return err
 		}
 		subjects = append(subjects, subjectOf(repoKey, hosting.BranchOf(branch)))

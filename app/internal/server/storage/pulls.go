@@ -17,19 +17,15 @@ type PullKey struct {
 	Number  int
 }
 
-// PullStates is pullview.PullStates for many pull requests, in one query.
+// PullStates reads the last published states of many pull requests in one query.
 func (f *Facts) PullStates(ctx context.Context, pulls []PullKey) (map[PullKey][]pullview.PullState, error) {
-	keys := map[store.PostKey]PullKey{}
+	keys := map[RepoFact[[]pullview.PullState]]PullKey{}
 	for _, p := range pulls {
-		keys[store.PostKey{RepoKey: p.RepoKey, Target: pullview.StatesTarget(p.Number)}] = p
+		keys[FactOf(p.RepoKey, pullview.StatesFact(p.Number))] = p
 	}
-	stored, err := f.Said.Hashes(ctx, slices.Collect(maps.Keys(keys)))
+	stored, err := LoadFacts(ctx, f.DB, slices.Collect(maps.Keys(keys)))
 	all := make(map[PullKey][]pullview.PullState, len(stored))
-	for key, text := range stored {
-		var states []pullview.PullState
-		if err := json.Unmarshal([]byte(text), &states); err != nil {
-			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
-		}
+	for key, states := range stored {
 		all[keys[key]] = states
 	}
 	return all, err

@@ -29,15 +29,15 @@ func releasedDatabase(t *testing.T) *store.DB {
 	return sqltest.OpenAt(t, unpacked(t, "8deae10d/server/chant.db.gz"))
 }
 
-// loadWhole returns the value of a post, which must exist and lose nothing when it is read.
-func loadWhole[T pullview.Page | pullview.Standings | []pullview.PullState](t *testing.T, f *storage.Facts, repo engine.Repo, target string) T {
+// loadWhole returns the value of a fact, which must exist and lose nothing when it is read.
+func loadWhole[T pullview.Page | pullview.Standings | []pullview.PullState](t *testing.T, f *storage.Facts, repo engine.Repo, fact hosting.Fact[T]) T {
 	t.Helper()
-	post, found, err := f.Post(t.Context(), repo, target)
+	encoded, found, err := f.ReadFact(t.Context(), repo, fact.Name())
 	if err != nil || !found {
-		t.Fatalf("%s was not found: %v", target, err)
+		t.Fatalf("%s was not found: %v", fact.Name(), err)
 	}
-	value := forgetest.Must(hosting.LoadFact[T](t.Context(), f, repo, target))
-	testenv.ReadWhole(t, []byte(post.Hash), value)
+	value := forgetest.Must(fact.Load(t.Context(), f, repo))
+	testenv.ReadWhole(t, []byte(encoded), value)
 	return value
 }
 
@@ -50,23 +50,23 @@ func TestReleasedCombinedNoteIsReadWhole(t *testing.T) {
 
 	const pulls = 8
 	for number := 1; number <= pulls; number++ {
-		if page := loadWhole[pullview.Page](t, f, repo, pullview.PageTarget(number)); len(page.Events) == 0 {
+		if page := loadWhole(t, f, repo, pullview.PageFact(number)); len(page.Events) == 0 {
 			t.Errorf("#%d has no timeline", number)
 		}
-		loadWhole[[]pullview.PullState](t, f, repo, pullview.StatesTarget(number))
+		loadWhole(t, f, repo, pullview.StatesFact(number))
 		if written := forgetest.Must(hosting.NoteWritten(t.Context(), &hosting.Poster{Posts: f}, repo, number, note.PullMarker)); !written {
 			t.Errorf("the note of #%d is not known", number)
 		}
 	}
 
 	const notGreen = 2
-	if standings := loadWhole[pullview.Standings](t, f, repo, pullview.StandingsTarget(notGreen)); !standings.Waits() {
+	if standings := loadWhole(t, f, repo, pullview.StandingsFact(notGreen)); !standings.Waits() {
 		t.Errorf("the merge that is not green waits for nothing: %+v", standings)
 	}
 
 	const inBoth = 4
-	page := loadWhole[pullview.Page](t, f, repo, pullview.PageTarget(inBoth))
-	states := loadWhole[[]pullview.PullState](t, f, repo, pullview.StatesTarget(inBoth))
+	page := loadWhole(t, f, repo, pullview.PageFact(inBoth))
+	states := loadWhole(t, f, repo, pullview.StatesFact(inBoth))
 	for _, env := range []string{"dev", "prod"} {
 		state, _ := pullview.StateAt(states, env, "")
 		_, plan, err := f.Plan(t.Context(), state.PlanID)

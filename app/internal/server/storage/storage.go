@@ -26,7 +26,7 @@ type Facts struct {
 	DB       *store.DB
 	Plans    store.Plans
 	Runs     store.Runs
-	Said     store.Posts
+	Posts    store.Posts
 	Trail    store.Audit
 	Settings store.Settings
 	Subjects store.Subjects
@@ -38,7 +38,7 @@ type Facts struct {
 // New gathers the stores of a database.
 func New(db *store.DB, now func() time.Time) *Facts {
 	return &Facts{
-		DB: db, Plans: store.NewPlans(db), Runs: store.NewRuns(db), Said: store.NewPosts(db),
+		DB: db, Plans: store.NewPlans(db), Runs: store.NewRuns(db), Posts: store.NewPosts(db),
 		Trail: store.NewAudit(db), Settings: store.NewSettings(db),
 		Subjects: store.NewSubjects(db), Now: now,
 	}
@@ -220,7 +220,7 @@ func requestKey(repo engine.Repo, number int, head string) string {
 
 // Post implements hosting.Posts.
 func (f *Facts) Post(ctx context.Context, repo engine.Repo, target string) (hosting.Post, bool, error) {
-	p, err := f.Said.Get(ctx, repo.Key(), target)
+	p, err := f.Posts.Get(ctx, repo.Key(), target)
 	if errors.Is(err, store.ErrNotFound) {
 		return hosting.Post{}, false, nil
 	}
@@ -232,14 +232,14 @@ func (f *Facts) Post(ctx context.Context, repo engine.Repo, target string) (host
 // twice is harmless.
 func (f *Facts) SavePost(ctx context.Context, repo engine.Repo, target string, p hosting.Post) error {
 	return f.DB.InLazyTx(ctx, func(tx *sql.Tx) error {
-		return f.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, RemoteID: p.RemoteID, PostedAt: f.Now()})
+		return f.Posts.Put(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, RemoteID: p.RemoteID, PostedAt: f.Now()})
 	})
 }
 
 // ClaimPost implements hosting.Posts.
 func (f *Facts) ClaimPost(ctx context.Context, repo engine.Repo, target string, p hosting.Post) (claimed bool, err error) {
 	err = f.DB.InTx(ctx, func(tx *sql.Tx) error {
-		claimed, err = f.Said.Claim(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, PostedAt: f.Now()})
+		claimed, err = f.Posts.Claim(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, PostedAt: f.Now()})
 		return err
 	})
 	return claimed, err

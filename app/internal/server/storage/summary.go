@@ -194,20 +194,16 @@ func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) 
 }
 
 func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
-	keys := make([]store.PostKey, len(runs))
+	keys := make([]RepoFact[hosting.Overtaken], len(runs))
 	for i, run := range runs {
-		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: hosting.OvertakenTarget(run.Env, run.Member)}
+		keys[i] = FactOf(run.RepoKey, hosting.OvertakenFact(run.Env, run.Member))
 	}
-	stored, err := f.Said.Hashes(ctx, keys)
+	stored, err := LoadFacts(ctx, f.DB, keys)
 	if err != nil {
 		return err
 	}
 	for i, key := range keys {
-		var overtaken hosting.Overtaken
-		if err := json.Unmarshal([]byte(cmp.Or(stored[key], "{}")), &overtaken); err != nil {
-			return fmt.Errorf("reading %s: %w", key.Target, err)
-		}
-		if overtaken.Run == runs[i].ID {
+		if overtaken := stored[key]; overtaken.Run == runs[i].ID {
 			runs[i].Overtaken = &overtaken
 			runs[i].Waits = false
 		}

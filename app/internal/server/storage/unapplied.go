@@ -3,8 +3,6 @@ package storage
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -25,18 +23,14 @@ func Unapplied(ctx context.Context, db *store.DB) (all []UnappliedMerge, _ error
 	if err != nil {
 		return nil, err
 	}
-	keys := map[store.PostKey]PullKey{}
+	keys := map[RepoFact[[]pullview.Unapplied]]PullKey{}
 	for _, s := range subjects {
 		if n, err := strconv.Atoi(s.Name); err == nil && s.Kind == store.SubjectPull {
-			keys[store.PostKey{RepoKey: s.RepoKey, Target: pullview.UnappliedTarget(n)}] = PullKey{RepoKey: s.RepoKey, Number: n}
+			keys[FactOf(s.RepoKey, pullview.UnappliedFact(n))] = PullKey{RepoKey: s.RepoKey, Number: n}
 		}
 	}
-	stored, err := store.NewPosts(db).Hashes(ctx, slices.Collect(maps.Keys(keys)))
-	for key, text := range stored {
-		var places []pullview.Unapplied
-		if err := json.Unmarshal([]byte(text), &places); err != nil {
-			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
-		}
+	stored, err := LoadFacts(ctx, db, slices.Collect(maps.Keys(keys)))
+	for key, places := range stored {
 		for _, u := range places {
 			all = append(all, UnappliedMerge{keys[key], u})
 		}
