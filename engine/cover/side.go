@@ -52,10 +52,26 @@ func (s Side) Hash() string {
 
 // Has reports whether an approval's hash is the side's, in any version.
 func (s Side) Has(hash string) bool {
+	if hash == "" {
+		return false
+	}
+	if hash == s.Hash() || s.hasOldHash(hash) {
+		return true
+	}
+	if s.hasResource(isStable) && s.withoutStable().Has(hash) {
+		return true
+	}
+	return len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash)
+}
+
+// hasOldHash reports whether an earlier release would have given the side this hash. A hash does not say which release
+// made it, and cannot be converted, so each form is tried.
+func (s Side) hasOldHash(hash string) bool {
+	if hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) {
+		return true
+	}
 	earlier := s.WithChangedInputs(nil)
-	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) ||
-		hash == earlier.Hash() || hash == earlier.withoutActions().Hash() ||
-		s.hasResource(isStable) && s.withoutStable().Has(hash) || len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash))
+	return hash == earlier.Hash() || hash == earlier.withoutActions().Hash()
 }
 
 // withoutActions returns the evidence as earlier releases had it.

@@ -13,7 +13,7 @@ const AccountsPath = "_accounts.jsonl"
 // Account is one name of an account on the forge.
 type Account struct {
 	ID   int64  `json:"id"`
-	Name string `json:"name"` // a principal
+	Name string `json:"name"` // with its forge, as in github:alice
 }
 
 // Line returns the account as stored.
@@ -63,7 +63,8 @@ func (all Accounts) WithOtherNames(names []string) []string {
 	return out
 }
 
-// sameAs also compares the forges, because a repository can move to one that has the same IDs.
+// sameAs reports whether two names belong to one account. It also compares the forges, because a repository can move
+// to one that has the same IDs.
 func (a Account) sameAs(other Account) bool {
 	return a.ID == other.ID && forgeOf(a.Name) == forgeOf(other.Name)
 }

@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// Base says from which commit the first green commit of an environment was
-// measured. It counts until something was applied there: whatever waits or failed
-// meanwhile stays part of what the next green commit brings.
+// Base is the commit that an environment's first apply is compared with. It stays until an apply has finished, so
+// that a change which waited or failed is still part of the next one.
 type Base struct {
 	Version int    `json:"version"`
 	Env     string `json:"env"`

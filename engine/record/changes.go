@@ -17,9 +17,9 @@ type Changes struct {
 	// Cause is empty for the apply of merges.
 	Cause string        `json:"cause,omitempty"`
 	Roots []RootChanges `json:"roots,omitempty"`
-	// Ended reports that the run is over. Earlier releases did not write it.
+	// Ended reports that the run is over. It is false in all records of earlier releases.
 	Ended bool `json:"ended,omitempty"`
-	// Central are the rules of the server that held.
+	// Central are the central rules that were in force.
 	Central []project.CentralRule `json:"central,omitempty"`
 	// Notices has, for each member that the run has finished, what its plan said about destroyed or abandoned
 	// states and resources. Later plans no longer say it. Those about no member are under "".
@@ -47,7 +47,7 @@ const (
 // RootChanges is one plan of one root.
 type RootChanges struct {
 	Root      string           `json:"root"`
-	Op        string           `json:"op"` // whose approval covered it
+	Op        string           `json:"op"` // the operation whose approval covered it, such as pr-7
 	Outcome   Outcome          `json:"outcome"`
 	Resources []ResourceChange `json:"resources,omitempty"`
 }

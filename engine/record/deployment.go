@@ -16,7 +16,7 @@ type Deployment struct {
 	Timestamp string `json:"timestamp"` // of the start
 	// Command is "fan-out", "run", or "run" and the name of an Op.
 	Command string `json:"command"`
-	// Rules is the commit whose declaration had the approval rules.
+	// Rules is the commit from which the approval requirements were read.
 	Rules string         `json:"rules,omitempty"`
 	Steps []DeployedStep `json:"steps"`
 	Gates []DeployedGate `json:"gates,omitempty"`
@@ -46,7 +46,7 @@ type DeployedGate struct {
 type DeployedMerge struct {
 	Commit  string   `json:"commit"`
 	Authors []string `json:"authors"`
-	// Changed and Needs are those of its merge record, if it has one.
+	// Changed and Needs are copied from its [Merge] record, if it has one.
 	Changed []string `json:"changed,omitempty"`
 	Needs   []string `json:"needs,omitzero"`
 }
@@ -103,7 +103,8 @@ func (d Deployment) Changes() Changes {
 	return c
 }
 
-// LastDeployments has the newest [Deployment] of each root. It only tells the review rule where to start.
+// LastDeployments has the newest [Deployment] of each root. The review rule checks the authors of the commits since
+// then.
 type LastDeployments struct {
 	Version int                       `json:"version"`
 	Roots   map[string]LastDeployment `json:"roots"`

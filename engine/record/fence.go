@@ -6,23 +6,21 @@ import (
 	"slices"
 )
 
-// Reasons an apply stops at the fence.
+// The errors of Fence.
 var (
-	// ErrOlder: a newer commit was applied, or its apply started.
+	// ErrOlder means that the apply of a newer commit has started or finished.
 	ErrOlder = errors.New("a newer commit was already applied or is being applied")
-	// ErrOffLine: the commit, or the one applied before, is not on the branch's
-	// first-parent line, so which is newer cannot be told.
+	// ErrOffLine means that the commit, or the one applied before it, is not in the branch's first-parent history, so
+	// the two cannot be ordered.
 	ErrOffLine = errors.New("the commits are not on one first-parent line")
-	// ErrTaken: another run wrote the attempt after this one did.
+	// ErrTaken means that another run has replaced the [Attempt] of this one.
 	ErrTaken = errors.New("another run took over this environment")
 )
 
-// Fence reports why an apply of commit must not start its next step, nil when it
-// may. firstParent is the branch's line, newest first, reaching back at least to
-// the commits the records name. Before its own attempt is written an apply calls
-// it with an empty token: it holds the environment's lease, so another run's
-// attempt is dead and only its commit counts. Afterwards token is the run's own,
-// and an attempt that is missing or another's stops it.
+// Fence returns why an apply of commit must not start its next step, or nil. It keeps an old or replaced run from
+// undoing a newer one. firstParent is the branch's history, newest first, back to at least the commits that the
+// records name. token is that of the run's [Attempt], or "" before the run has written it. Until then any other
+// run's attempt is dead, because this run holds the environment's lease, so only its commit matters.
 func Fence(commit string, firstParent []string, attempt *Attempt, applied *Apply, token string) error {
 	here := slices.Index(firstParent, commit)
 	if here < 0 {
@@ -49,7 +47,7 @@ func Fence(commit string, firstParent []string, attempt *Attempt, applied *Apply
 	return nil
 }
 
-// notNewer refuses when other stands before index here, that is newer.
+// notNewer returns an error if the other commit is newer than the one at index here, or is not on the branch.
 func notNewer(here int, firstParent []string, other, what string) error {
 	switch there := slices.Index(firstParent, other); {
 	case there < 0:
@@ -60,9 +58,8 @@ func notNewer(here int, firstParent []string, other, what string) error {
 	return nil
 }
 
-// Unfinished are the commits at which an apply started since the one that finished last,
-// oldest first, without commit itself: what they changed may stand, whole or in part,
-// also where a later commit took it back. firstParent is as for Fence.
+// Unfinished returns the other commits whose applies have started since the last one that finished, oldest first.
+// Their changes may be deployed, even if a later commit reverted them. firstParent is as for Fence.
 func Unfinished(commit string, firstParent []string, attempt *Attempt, applied *Apply) []string {
 	if attempt == nil || attempt.Settled {
 		return nil

@@ -15,7 +15,7 @@ type FreezeAct struct {
 	// Comment identifies a line of a comment. It is "" for the command line.
 	Comment string    `json:"comment,omitempty"`
 	At      time.Time `json:"at"`
-	// KeepsRoots marks an unfreeze that ended the environment's own freeze, and so none of its roots'.
+	// KeepsRoots marks an unfreeze that ended only the freeze of the whole environment, and left those of single roots.
 	KeepsRoots bool `json:"keepsRoots,omitempty"`
 }
 
@@ -34,28 +34,32 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 		if act.Comment != "" && len(h.Acts) >= maxActs && !act.At.After(h.Acts[0].At) {
 			return true // the acts that followed it are no longer known
 		}
-		if at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) }); at < 0 {
+		at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) })
+		if at < 0 {
 			at = len(h.Acts)
 		}
 		act.KeepsRoots = act.Ends && len(act.Members) == 0 && h.frozenWholeAt(act.At)
 		h.Acts = slices.Insert(h.Acts, at, act)
 		before := h.Freezes()
-		for _, a := range h.Acts[h.settleUnfreezes(at):] {
+		for _, a := range h.Acts[h.updateUnfreezes(at):] {
 			h.apply(a, before)
 		}
 	}
 	overruled = slices.ContainsFunc(h.Acts[at+1:], func(later FreezeAct) bool {
-		return later.Ends != act.Ends && (len(act.Members) == 0 || slices.ContainsFunc(act.Members, Hold{Members: later.Members}.Has))
+		overlaps := len(act.Members) == 0 || slices.ContainsFunc(act.Members, Hold{Members: later.Members}.Has)
+		return later.Ends != act.Ends && overlaps
 	})
 	h.Acts = h.Acts[max(0, len(h.Acts)-maxActs):]
 	return overruled
 }
 
-// apply may repeat an act, whose hold among before then has what it has learnt about its roots.
+// apply changes the holds as an act asks. An act may be applied again, so a freeze keeps the renames that its hold
+// in before has tracked.
 func (h *Holds) apply(act FreezeAct, before []Hold) {
 	hold := Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)}
 	for _, old := range before {
-		if old.By == hold.By && old.Timestamp == hold.Timestamp && slices.ContainsFunc(old.Members, func(name string) bool { return slices.Contains(act.Members, name) }) {
+		sameAct := old.By == hold.By && old.Timestamp == hold.Timestamp
+		if sameAct && slices.ContainsFunc(old.Members, func(name string) bool { return slices.Contains(act.Members, name) }) {
 			hold.States, hold.Covers = old.States, old.Covers
 			hold.Steps = old.Steps
 		}
@@ -70,10 +74,10 @@ func (h *Holds) apply(act FreezeAct, before []Hold) {
 	}
 }
 
-// settleUnfreezes sets KeepsRoots from the acts before each unfreeze, now that one is new. It returns the first act
-// to apply again, which is the oldest if an unfreeze should not have ended the freezes of roots.
-func (h *Holds) settleUnfreezes(inserted int) (from int) {
-	var last *FreezeAct // about the whole environment
+// updateUnfreezes recomputes KeepsRoots after an act was inserted. It returns the index of the first act to apply
+// again, which is 0 if an unfreeze has wrongly ended the freezes of single roots.
+func (h *Holds) updateUnfreezes(inserted int) (from int) {
+	var last *FreezeAct // the previous act about the whole environment
 	from = inserted
 	for i := range h.Acts {
 		act := &h.Acts[i]
@@ -91,7 +95,7 @@ func (h *Holds) settleUnfreezes(inserted int) (from int) {
 	return from
 }
 
-// frozenWholeAt reports whether the environment has had a freeze of its own since a time.
+// frozenWholeAt reports whether the present freeze of the whole environment had begun by a time.
 func (h Holds) frozenWholeAt(at time.Time) bool {
 	return slices.ContainsFunc(h.Freezes(), func(hold Hold) bool {
 		since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
@@ -104,7 +108,8 @@ func (h Holds) Freezes() []Hold {
 	return slices.DeleteFunc(slices.Clone(h.Holds), func(hold Hold) bool { return hold.Cause != Frozen })
 }
 
-// ShareFreeze adds another project's freeze of the whole environment, unless this project has heard of it.
+// ShareFreeze copies another workspace project's freeze of the whole environment, unless this one has such a freeze
+// or has been frozen or unfrozen since.
 func (h *Holds) ShareFreeze(other Holds) {
 	isWhole := func(hold Hold) bool { return hold.Cause == Frozen && len(hold.Members) == 0 }
 	i := slices.IndexFunc(other.Holds, isWhole)
@@ -116,6 +121,6 @@ func (h *Holds) ShareFreeze(other Holds) {
 	if slices.ContainsFunc(h.Acts, func(act FreezeAct) bool { return len(act.Members) == 0 && !act.At.Before(since) }) {
 		return
 	}
-	hold.Except = nil // they are the other project's roots
+	hold.Except = nil // they are the other workspace project's roots
 	h.Holds = append(slices.Clip(h.Holds), hold)
 }

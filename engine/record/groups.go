@@ -9,51 +9,49 @@ import (
 	"unicode"
 )
 
-// Groups are the applies of groups of an environment that did not give every member
-// its state yet, and those of single roots whose backend did not take it, as far as everybody
-// can see: what they made is known to one machine alone, and a plan of a member made
-// elsewhere would make it again.
+// Groups locks the roots of an environment whose newest state exists on only one machine. That happens while a group
+// of roots applies as one configuration, and after a backend has rejected a root's state. A plan on another machine
+// would create their resources again.
 type Groups struct {
 	Version  int             `json:"version"`
 	Env      string          `json:"env"`
 	Open     []OpenGroup     `json:"open"`
-	Released []ReleasedGroup `json:"released,omitempty"` // all there were: a machine may come back any time later
+	Released []ReleasedGroup `json:"released,omitempty"` // never pruned, because a machine can come back at any time
 }
 
-// OpenGroup is one of them.
+// OpenGroup is the lock on one group or root.
 type OpenGroup struct {
 	ID      string   `json:"id"` // 12 hex digits
 	Group   string   `json:"group"`
 	Members []string `json:"members"`
 	Commit  string   `json:"commit"`
-	// Run is the token of the apply's attempt, "" where it has none.
+	// Run is the token of the apply's [Attempt], or "" if it has none.
 	Run string `json:"run,omitempty"`
-	// Machine and Journal say where what ends it is, for people.
+	// Machine and Journal tell users where the file with the newest state is.
 	Machine   string `json:"machine"`
 	Journal   string `json:"journal"`
 	StartedAt string `json:"startedAt"`
-	// Kept: it is one root by itself, and Journal the file of a state that its backend did
-	// not take, since StartedAt.
+	// Kept marks a single root whose backend rejected its state at StartedAt. Journal is then the file of that state.
 	Kept bool `json:"kept,omitempty"`
 }
 
-// ReleasedGroup is one that somebody answers for: the members' states are right as
-// they are, and its journal is void.
+// ReleasedGroup is a lock that an administrator has ended, after checking the states in the backends. Its journal
+// must be ignored.
 type ReleasedGroup struct {
 	OpenGroup
 
 	ReleasedBy string `json:"releasedBy"`
 	ReleasedAt string `json:"releasedAt"`
-	URL        string `json:"url,omitempty"` // where they said so
+	URL        string `json:"url,omitempty"` // of the comment that asked for it
 }
 
-// GroupsPath is where the groups of an environment stand.
+// GroupsPath returns the ledger path of an environment's Groups.
 func GroupsPath(prefix, env string) string { return prefix + GroupsDir + envSegment(env) + ".json" }
 
-// GroupsDir is where those of all environments stand, below a prefix.
+// GroupsDir is the directory of all Groups records, below a ledger prefix.
 const GroupsDir = "_groups/"
 
-// Begin adds a group; changed is false for one that is there.
+// Begin adds a lock, unless it is there.
 func (g *Groups) Begin(one OpenGroup) (changed bool) {
 	if g.index(one.ID) >= 0 {
 		return false
@@ -62,7 +60,7 @@ func (g *Groups) Begin(one OpenGroup) (changed bool) {
 	return true
 }
 
-// End takes a group out; changed is false for one that is not there.
+// End removes a lock, if it is there.
 func (g *Groups) End(id string) (changed bool) {
 	i := g.index(id)
 	if i < 0 {
@@ -72,7 +70,7 @@ func (g *Groups) End(id string) (changed bool) {
 	return true
 }
 
-// Release ends a group by somebody's word; found is false for one that is not open.
+// Release ends a lock at an administrator's request, if it is there.
 func (g *Groups) Release(id, by, at, url string) (found bool) {
 	i := g.index(id)
 	if i < 0 {
@@ -82,10 +80,10 @@ func (g *Groups) Release(id, by, at, url string) (found bool) {
 	return g.End(id)
 }
 
-// IsOpen tells that a group is open.
+// IsOpen reports whether a lock is held.
 func (g *Groups) IsOpen(id string) bool { return g.index(id) >= 0 }
 
-// WasReleased tells that somebody released a group.
+// WasReleased reports whether an administrator has ended a lock.
 func (g *Groups) WasReleased(id string) bool {
 	return slices.ContainsFunc(g.Released, func(r ReleasedGroup) bool { return r.ID == id })
 }
@@ -94,7 +92,7 @@ func (g *Groups) index(id string) int {
 	return slices.IndexFunc(g.Open, func(o OpenGroup) bool { return o.ID == id })
 }
 
-// String names a group, for people.
+// String names the locked roots in a message.
 func (o OpenGroup) String() string {
 	if o.Kept {
 		return "root " + strings.Join(o.Members, ", ")
@@ -102,7 +100,7 @@ func (o OpenGroup) String() string {
 	return fmt.Sprintf("the group of %s", strings.Join(o.Members, ", "))
 }
 
-// JSON is the record as stored: 2 spaces, final LF, no null lists.
+// JSON returns the record as stored.
 func (g Groups) JSON() []byte {
 	g.Version = Version
 	if g.Open == nil {
@@ -111,12 +109,11 @@ func (g Groups) JSON() []byte {
 	return encode(g)
 }
 
-// maxGroups bounds the record, in bytes: some ten thousand groups.
+// maxGroups limits the size of the record in bytes, to about ten thousand groups.
 const maxGroups = 8 << 20
 
-// ParseGroups reads the groups of the environment whose record is at a path. Whoever can
-// push may have written it, so the first thing in it that is not as it was written here is
-// the error: what it says of a group goes into lines to copy, and before a terminal.
+// ParseGroups reads the record at a path. It validates every field, because anyone who can push may have written it,
+// and its text is printed in terminals and in commands to copy.
 func ParseGroups(path string, data []byte) (Groups, error) {
 	var g Groups
 	err := fmt.Errorf("it has %d bytes, more than %d", len(data), maxGroups)
@@ -138,7 +135,7 @@ func ParseGroups(path string, data []byte) (Groups, error) {
 	return g, nil
 }
 
-// check finds the first group that is not as Begin and Release have them.
+// check returns an error for the first invalid lock.
 func (g *Groups) check() error {
 	open := map[string]bool{}
 	for i, o := range g.Open {
@@ -159,7 +156,6 @@ func (g *Groups) check() error {
 	return nil
 }
 
-// groupID is what Begin is given as the id of a group.
 var groupID = regexp.MustCompile(`^[0-9a-f]{12}$`)
 
 func (o OpenGroup) check() error {

@@ -21,7 +21,7 @@ type Holds struct {
 	Stopped map[string]Stop `json:"stopped,omitempty"`
 	Commit  string          `json:"commit,omitempty"`
 	Seen    []string        `json:"seen,omitempty"`
-	// Running has the steps that may be running, also if their apply has lost its lease.
+	// Running has the steps that may still be running, even if their apply has lost its lease.
 	Running []Running `json:"running,omitempty"`
 	// Repairs has the numbers of the open repairs.
 	Repairs []int `json:"repairs,omitempty"`
@@ -65,10 +65,10 @@ const (
 	Reverted Cause = "reverted"
 )
 
-// Lost reports whether the member waits for a person to check a step whose end nobody saw.
+// Lost reports whether the member waits for a person to check a step whose result is unknown.
 func (c Cause) Lost() bool { return c == Unreachable || c == Interrupted }
 
-// Hold stops some members from applying.
+// Hold keeps some members from applying until it is released. A [Stop] only reports why an apply did not finish one.
 type Hold struct {
 	Cause Cause `json:"cause"`
 	// Members is empty for a freeze of the whole environment, which leaves out Except.
@@ -83,13 +83,13 @@ type Hold struct {
 	States map[string]string `json:"states,omitempty"`
 	// Steps has the kind of every member without a state while one of them is frozen, to recognise new names.
 	Steps map[string]string `json:"steps,omitempty"`
-	// Covers maps the other members of the frozen components to one of Members.
+	// Covers maps each other step of a frozen component to the one of Members that freezes it.
 	Covers map[string]string `json:"covers,omitempty"`
 	// Merge is the commit of a cancelled pull request. The hold stops only the applies that include it.
 	Merge string `json:"merge,omitempty"`
 }
 
-// Has reports whether the hold is on a member.
+// Has reports whether the hold applies to a member.
 func (h Hold) Has(member string) bool {
 	if len(h.Members) == 0 {
 		return !slices.Contains(h.Except, member)
@@ -175,12 +175,13 @@ func (h *Holds) releaseWhole(cause Cause) {
 	h.Holds = slices.DeleteFunc(slices.Clone(h.Holds), func(hold Hold) bool { return hold.Cause == cause && len(hold.Members) == 0 })
 }
 
-// without returns the hold's members, less some and the other names of their states.
+// without returns the hold's members, apart from the freed ones and those that share a state with one of them.
 func (h Hold) without(freed []string) []string {
 	return slices.DeleteFunc(slices.Clone(h.Members), func(member string) bool {
 		return slices.ContainsFunc(freed, func(name string) bool {
 			name = cmp.Or(h.Covers[name], name)
-			return name == member || h.States[name] != "" && h.States[name] == h.States[member]
+			sameState := h.States[name] != "" && h.States[name] == h.States[member]
+			return name == member || sameState
 		})
 	})
 }
@@ -191,7 +192,8 @@ func (h *Holds) Release(members []string, causes ...Cause) (found bool) {
 	var left []Hold
 	for _, hold := range h.Holds {
 		freed := slices.DeleteFunc(slices.Clone(members), func(name string) bool { return !hold.Has(name) })
-		if !slices.Contains(causes, hold.Cause) || len(members) > 0 && len(freed) == 0 {
+		onOthers := len(members) > 0 && len(freed) == 0
+		if !slices.Contains(causes, hold.Cause) || onOthers {
 			left = append(left, hold)
 			continue
 		}

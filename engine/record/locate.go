@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Locate returns the directory of a ledger file below its workspace member, such as _merges. For the directories
+// Locate returns the directory of a ledger file below its workspace project's prefix, such as _merges. For the directories
 // that are divided by environment, it also returns that name. Both are "" for a file outside of any directory.
 func Locate(path string) (dir, env string) {
 	parts := strings.Split(path, "/")
@@ -21,6 +21,6 @@ func Locate(path string) (dir, env string) {
 		name = strings.TrimSuffix(name, ".attempt")
 		name = strings.TrimSuffix(name, ".base")
 	}
-	env, _ = url.PathUnescape(name) // no record has a name that is not escaped
+	env, _ = url.PathUnescape(name) // the names of records are always validly escaped
 	return parts[0], env
 }

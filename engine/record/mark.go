@@ -5,14 +5,14 @@ import (
 	"fmt"
 )
 
-// Mark says what the last apply job of an environment had to go on. Another job with the same
-// mark would only repeat it. A mark authorises nothing.
+// Mark identifies the commit and the approvals that an environment's last apply job started with. Another job with
+// the same mark would only repeat it. A mark authorises nothing.
 type Mark struct {
 	Version int    `json:"version"`
 	Commit  string `json:"commit"`
 	// Approvals is negative if a person has asked for an apply.
 	Approvals int `json:"approvals"`
-	// News is a hash of the approvals, and of the stops that had ended.
+	// News is a hash of the approvals, and of the roots whose freeze or wait had ended.
 	News string `json:"news,omitempty"`
 }
 

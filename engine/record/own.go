@@ -1,7 +1,8 @@
 package record
 
-// OwnChanges has, by root and ChangeName, the changes that a merge adds to those of the unapplied merges
-// before it. A value is the action and a hash of the new values, or Undone. It never covers a plan.
+// OwnChanges has, by root and ChangeName, the changes that a merge adds to those of the unapplied merges before it.
+// A value is the action and a hash of the new values, or Undone. It attributes changes, and never counts as an
+// approval.
 type OwnChanges map[string]map[string]string
 
 // Undone marks an earlier merge's unapplied change that the plan of this merge no longer has.

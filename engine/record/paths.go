@@ -8,37 +8,35 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Paths on the lifecycle branch. prefix is the project's ledger prefix: "" or
-// "_members/<member>/".
+// In every ledger path, prefix is that of the workspace project: "" or "_members/<name>/".
 
-// MergePath is where the merge record of a commit stands.
+// MergePath returns the ledger path of a commit's Merge.
 func MergePath(prefix, env, sha string) string { return sharded(prefix+"_merges/", env, sha) }
 
-// AppliesPath is where the record of one apply stands.
+// AppliesPath returns the ledger path of a commit's Apply.
 func AppliesPath(prefix, env, sha string) string { return sharded(prefix+"_applies/", env, sha) }
 
-// CorrectionPath is the record of the nth drift correction of a commit.
+// CorrectionPath returns the ledger path of the nth drift correction of a commit.
 func CorrectionPath(prefix, env, sha string, n int) string {
 	return sharded(prefix+"_corrections/", env, sha+"-"+strconv.Itoa(n))
 }
 
-// GreenApplyPath is the record of the commit last applied to an environment.
+// GreenApplyPath returns the ledger path of an environment's last complete Apply.
 func GreenApplyPath(prefix, env string) string {
 	return prefix + "_green-applies/" + envSegment(env) + ".json"
 }
 
-// AttemptPath is the attempt of an environment.
+// AttemptPath returns the ledger path of an environment's Attempt.
 func AttemptPath(prefix, env string) string {
 	return prefix + "_green-applies/" + envSegment(env) + ".attempt.json"
 }
 
-// BasePath is where an environment of which nothing was applied yet is measured
-// from.
+// BasePath returns the ledger path of an environment's Base.
 func BasePath(prefix, env string) string {
 	return prefix + "_green-applies/" + envSegment(env) + ".base.json"
 }
 
-// DocumentPath is where a change-set document stands, by its digest.
+// DocumentPath returns the ledger path of the change set with a digest.
 func DocumentPath(prefix string, d digest.Digest) string {
 	hex := d.Hex()
 	if hex == "" {
@@ -48,12 +46,12 @@ func DocumentPath(prefix string, d digest.Digest) string {
 }
 
 func sharded(dir, env, sha string) string {
-	sha = strings.ReplaceAll(url.PathEscape(sha), ".", "%2E") // hex digits; anything else stays in its folder
+	sha = strings.ReplaceAll(url.PathEscape(sha), ".", "%2E") // so that an invalid one cannot leave the directory
 	return dir + envSegment(env) + "/" + sha[:min(2, len(sha))] + "/" + sha + ".json"
 }
 
-// envSegment keeps an environment's name inside its folder, and one named
-// "prod.attempt" or "prod.base" out of the attempt and the base of prod.
+// envSegment escapes an environment's name, so that it cannot leave its directory, and so that one named
+// "prod.attempt" or "prod.base" cannot overwrite a record of prod.
 func envSegment(env string) string {
 	s := url.PathEscape(env)
 	if env == "." || env == ".." || strings.HasSuffix(env, ".attempt") || strings.HasSuffix(env, ".base") {

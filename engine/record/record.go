@@ -1,7 +1,5 @@
-// Package record is the JSON documents the lifecycle branch keeps beside gates:
-// what was merged under which approval, what was applied, and which apply is
-// running. It reads and writes their bytes and names their paths; it touches no
-// branch.
+// Package record encodes, parses and locates the JSON records of the ledger, the git branch where chant keeps what
+// was merged under which approval, what was applied, and which apply is running. It does no I/O.
 package record
 
 import (
@@ -21,29 +19,27 @@ import (
 // Version is the version of every record here.
 const Version = 1
 
-// Merge says what a first-parent commit of a target branch brought, and under
-// which approval. PR is null for a commit no pull request merged; such a record
-// covers nothing and hides nothing.
+// Merge records what a first-parent commit of a target branch changed, and under which approval. PR is nil for a
+// direct push, whose record approves nothing.
 type Merge struct {
 	Version int           `json:"version"`
 	Commit  string        `json:"commit"`
-	Base    string        `json:"base"` // commit it was measured from
+	Base    string        `json:"base"` // the commit that it was compared with
 	PR      *int          `json:"pr"`
 	Op      string        `json:"op"`
 	Gate    string        `json:"gate"`
 	Env     string        `json:"env"`
 	Member  string        `json:"member,omitempty"`
 	Digest  digest.Digest `json:"digest"` // plan of the merge commit; "" when nothing was planned
-	Status  string        `json:"status"` // as the report of that plan
+	Status  string        `json:"status"` // of that plan's report
 	// Message says why there is no plan, where Status is plan-failed.
 	Message string `json:"message,omitempty"`
-	// Approval is the gate's answer when the merge was recorded.
+	// Approval is the state of the pull request's approval when the merge was recorded.
 	Approval Approval `json:"approval"`
-	// Approved names the document an approval stood for, when it covers the
-	// recorded plan; null when none.
+	// Approved is the digest of the approved plan, if that covers the merge commit's plan. Otherwise it is nil.
 	Approved *digest.Digest `json:"approved"`
-	// Sources are the members' sources shown when Approved was approved, and
-	// Code what those plans execute; coverage compares both.
+	// Sources are the hashes of each member's inputs in the approved plan, and Code is what that plan executes. An apply
+	// compares both with its own plan.
 	Sources   map[string]string             `json:"sources"`
 	Code      map[string]terraform.RunsCode `json:"code,omitempty"`
 	Authors   []string                      `json:"authors"` // principals
@@ -55,7 +51,7 @@ type Merge struct {
 	// differ from Sources only by the code whose approvals ReliesOn lists.
 	ApprovedSources map[string]string `json:"approvedSources,omitempty"`
 	ReliesOn        []Reliance        `json:"reliesOn,omitempty"`
-	// Uncovered says by member why the pull request's approval did not count. By root, it may count for the others.
+	// Uncovered says by member why the pull request's approval did not count. When roots apply separately, it may count for the others.
 	Uncovered map[string]Uncovered `json:"uncovered,omitempty"`
 	// Evidence is the hash of the approved sources and evidence, if the plan has any. Downloads
 	// are the modules and providers that only the approvals in ReliesOn had.
@@ -68,9 +64,10 @@ type Merge struct {
 	// Provisional reports that a plan failed for a reason that may be temporary. The record is
 	// replaced if a later try succeeds.
 	Provisional bool `json:"provisional,omitempty"`
-	// HeldRules are earlier commits whose rules still hold, because a change was not approved.
+	// HeldRules are earlier commits whose approval requirements stay in force, because a change to them was not
+	// approved.
 	HeldRules []string `json:"heldRules,omitempty"`
-	// RulesWaivedBy are the administrators who let a change to the rules take effect without an approval.
+	// RulesWaivedBy are the administrators who let such a change take effect without an approval.
 	RulesWaivedBy []string `json:"rulesWaivedBy,omitempty"`
 	// SameCode has the unapproved members in which the commit changed only comments and spacing.
 	SameCode map[string]SameCode `json:"sameCode,omitempty"`
@@ -80,7 +77,8 @@ type Merge struct {
 	// Adopted has, by root, the earlier merges whose code the root begins to use with this commit, while other
 	// roots have yet to run it.
 	Adopted map[string][]IdleMerge `json:"adopted,omitempty"`
-	// Needs has the keys of the owners and waivers that the commit's own plan needed. It is nil if they are not known.
+	// Needs identifies the owners' approvals and the policy waivers that the commit's own plan needed. It is nil if they
+	// are not known.
 	Needs []string `json:"needs,omitzero"`
 	// OwnedInputs has, by root, the changed inputs that need other code owners than the root does.
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
@@ -103,7 +101,8 @@ type SameCode struct {
 // Direct reports that no pull request is known to have added the commit.
 func (m Merge) Direct() bool { return m.PR == nil && m.PartOf == "" }
 
-// Reliance is the approval of a commit that reached the base branch after a pull request was planned.
+// Reliance is another commit's approval that a merge needs, because that commit reached the base branch after the
+// pull request was planned.
 type Reliance struct {
 	Commit string        `json:"commit"`
 	Op     string        `json:"op"`
@@ -113,14 +112,15 @@ type Reliance struct {
 	Approver string `json:"approver,omitempty"`
 }
 
-// Uncovered is a reason for people. If it names files, they differ between From and To.
+// Uncovered tells users why an approval did not count. If Reason names files, they differ between the commits From
+// and To.
 type Uncovered struct {
 	Reason string `json:"reason"`
 	From   string `json:"from,omitempty"`
 	To     string `json:"to,omitempty"`
 }
 
-// Approval is what the gate said.
+// Approval is the state of a gate, and who approved there.
 type Approval struct {
 	Status     string   `json:"status"` // approved, changed or pending
 	ApprovedBy []string `json:"approvedBy,omitempty"`
@@ -130,12 +130,11 @@ type Approval struct {
 const (
 	ViaMerges  = "merges"
 	ViaGate    = "gate"
-	ViaRelease = "release" // promoted by hand, under the gates that its components have
-	ViaNothing = "nothing" // nothing was to apply, so nobody had to allow it
+	ViaRelease = "release" // by chant promote, under the gates of its components
+	ViaNothing = "nothing" // there were no changes to approve
 )
 
-// Apply says that a commit was applied: every selected member ended applied or
-// without changes at it.
+// Apply records that every selected member has applied a commit, or had no changes at it.
 type Apply struct {
 	Version    int           `json:"version"`
 	Env        string        `json:"env"`
@@ -149,9 +148,9 @@ type Apply struct {
 	// The first release wrote neither.
 	Sources string `json:"sources,omitempty"`
 	Gates   []Gate `json:"gates,omitempty"`
-	// Rules is the tip of the branch, whose approval rules held, if that was not Commit.
+	// Rules is the tip of the branch, whose approval requirements were in force, if that was not Commit.
 	Rules string `json:"rules,omitempty"`
-	// Central are the rules of the server that held.
+	// Central are the central rules that were in force.
 	Central []project.CentralRule `json:"central,omitempty"`
 	// Correction numbers the drift corrections of Commit, from 1. Their Base is Commit too.
 	Correction int `json:"correction,omitempty"`
@@ -177,8 +176,7 @@ type Gate struct {
 	Approver string `json:"approver,omitempty"`
 }
 
-// Attempt says which apply of an environment is running or ran last. Token is
-// drawn once per run.
+// Attempt records which apply of an environment is running or ran last. Token is a random ID of that run.
 type Attempt struct {
 	Version   int           `json:"version"`
 	Env       string        `json:"env"`
@@ -187,11 +185,10 @@ type Attempt struct {
 	Digest    digest.Digest `json:"digest"`
 	Token     string        `json:"token"`
 	StartedAt string        `json:"startedAt"`
-	// Rounds are the members of a release that only a round may apply, with its number,
-	// 0 where none was asked yet.
+	// Rounds has the members of a release that must be planned and approved again after their upstream has applied. The
+	// value is the number of that round, or 0 before its approval was asked for.
 	Rounds map[string]int `json:"rounds,omitempty"`
-	// Started are the commits of earlier attempts that did not finish either, oldest
-	// first (Unfinished).
+	// Started are the commits of earlier attempts that did not finish either, oldest first; see [Unfinished].
 	Started []string `json:"started,omitempty"`
 	// ApprovedBy are the approvers of what this attempt and those before it have applied.
 	ApprovedBy []string `json:"approvedBy,omitempty"`
@@ -211,7 +208,7 @@ type Reservation struct {
 	Members []string `json:"members,omitempty"`
 }
 
-// JSON is the record as stored: 2 spaces, final LF, no null lists.
+// JSON returns the record as stored.
 func (m Merge) JSON() []byte {
 	m.Version = Version
 	if m.Sources == nil {
@@ -223,7 +220,7 @@ func (m Merge) JSON() []byte {
 	return encode(m)
 }
 
-// JSON is the record as stored: 2 spaces, final LF, no null lists.
+// JSON returns the record as stored.
 func (a Apply) JSON() []byte {
 	a.Version = Version
 	if a.ApprovedBy == nil {
@@ -232,7 +229,7 @@ func (a Apply) JSON() []byte {
 	return encode(a)
 }
 
-// JSON is the record as stored: 2 spaces and a final LF.
+// JSON returns the record as stored.
 func (a Attempt) JSON() []byte {
 	a.Version = Version
 	return encode(a)
@@ -247,8 +244,8 @@ func encode(v any) []byte {
 	return buf.Bytes()
 }
 
-// ParseMerge reads a merge record. The error names what is wrong; a record that
-// does not parse is never read as "not approved" or "approved".
+// ParseMerge reads a merge record. An invalid record is an error, and must not be taken as approved or as
+// unapproved.
 func ParseMerge(data []byte) (Merge, error) {
 	var m Merge
 	if err := decode(data, &m, "pr", "approved", "sources", "authors"); err != nil {
@@ -303,8 +300,7 @@ func ParseAttempt(data []byte) (Attempt, error) {
 	return a, nil
 }
 
-// decode refuses trailing text and an object without the required keys; fields
-// a later version adds are ignored.
+// decode rejects trailing text and missing required keys. It ignores unknown fields, which a later release may add.
 func decode(data []byte, into any, required ...string) error {
 	v, err := digest.Decode(data)
 	if err != nil {

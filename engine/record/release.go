@@ -1,8 +1,6 @@
 package record
 
-// This file decides about the release ledger: which artifact of a component
-// was deployed to an environment, one line a deploy. It reads and writes lines;
-// where they are kept is the caller's.
+// An environment's list of releases has one line for each deployed artifact.
 
 import (
 	"bytes"
@@ -13,30 +11,28 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Release is one line: a component was deployed to an environment.
+// Release records that an artifact of a component was deployed to an environment.
 type Release struct {
 	Component, Env string
-	// Digest of the published artifact, never of a plan: what joins environments.
-	// It is kept as recorded, old spellings too.
+	// Digest is that of the artifact, not of a plan, so it is the same in every environment. It is not normalized.
 	Digest string
 	GitSHA string // commit the artifact was built from
 	RunID  string
-	// Timestamp is UTC with milliseconds, "2026-11-30T10:00:00.000Z", as every line
-	// of the ledger has it.
+	// Timestamp is in UTC with milliseconds, as in "2026-11-30T10:00:00.000Z".
 	Timestamp string
 	Actor     string
 	Origin    ReleaseOrigin // where the run was; the zero value is not written
 }
 
-// ReleaseOrigin says where a run was made (runOrigin).
+// ReleaseOrigin says where a release ran.
 type ReleaseOrigin struct {
 	Forge string // github, gitlab or local
 	Repo  string
 	URL   string
 }
 
-// ReleasesPath is the release ledger of an environment under a ledger prefix. A name can't
-// leave the folder it makes, nor be one of the ledger's own, which start with "_".
+// ReleasesPath returns the ledger path of an environment's releases. It rejects names that start with "_", which the
+// ledger's own directories use.
 func ReleasesPath(prefix, env string) (string, error) {
 	segment := url.PathEscape(env)
 	if segment == "" || segment[0] == '_' || segment == "." || segment == ".." {
@@ -45,8 +41,7 @@ func ReleasesPath(prefix, env string) (string, error) {
 	return prefix + segment + "/releases.jsonl", nil
 }
 
-// Check refuses a record that no reader would take: each required field is a text
-// that is not empty, and the digest is one.
+// Check returns an error if a required field is empty, or the digest is invalid.
 func (r Release) Check() error {
 	for _, f := range r.required() {
 		if f.value == "" {
@@ -68,14 +63,13 @@ func (r Release) required() []field {
 	}
 }
 
-// Line is the record as one line of the ledger, without its line end: keys sorted,
-// no spaces.
+// Line returns the release as canonical JSON, without a newline.
 func (r Release) Line() []byte {
-	line, _ := digest.Canonical(r.value()) // texts and a small number never fail
+	line, _ := digest.Canonical(r.value()) // strings and a small number always encode
 	return line
 }
 
-// MarshalJSON is Line.
+// MarshalJSON returns Line.
 func (r Release) MarshalJSON() ([]byte, error) { return r.Line(), nil }
 
 func (r Release) value() digest.Value {
@@ -95,8 +89,8 @@ func (r Release) value() digest.Value {
 	return digest.ObjectOf(fields)
 }
 
-// ParseReleases reads the ledger of an environment, oldest line first. Lines it does not
-// understand are skipped and counted: whoever reads on says so.
+// ParseReleases reads an environment's releases, oldest first. It skips invalid lines and counts them, so that the
+// caller can warn.
 func ParseReleases(data []byte) (records []Release, skipped int) {
 	for line := range bytes.SplitSeq(data, []byte("\n")) {
 		line = bytes.TrimSpace(line)
@@ -138,8 +132,7 @@ func parseLine(line []byte) (Release, error) {
 	return r, nil
 }
 
-// LatestReleases is what of each component was deployed last: the highest timestamp, by
-// text; of equal ones the later line.
+// LatestReleases returns the newest release of each component. Of two with the same timestamp, the later line wins.
 func LatestReleases(records []Release) map[string]Release {
 	latest := map[string]Release{}
 	for _, r := range records {

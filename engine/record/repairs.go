@@ -13,7 +13,7 @@ import (
 // Repair is a request to replace resources of a root, correct its drift or release its state lock, and what became of it.
 type Repair struct {
 	Version int `json:"version"`
-	// Number counts the repairs of a project, from 1.
+	// Number counts the repairs of a workspace project, from 1.
 	Number int    `json:"number"`
 	Env    string `json:"env"`
 	Root   string `json:"root"`
@@ -22,7 +22,7 @@ type Repair struct {
 	Drift   bool     `json:"drift,omitempty"`
 	LockID  string   `json:"lockId,omitempty"`
 	By      string   `json:"by"`
-	// PR has the request and gets the results. Comment identifies the request's line.
+	// PR is the pull request on which it was asked for. Comment identifies the line of that comment.
 	PR      int       `json:"pr"`
 	Comment string    `json:"comment"`
 	At      time.Time `json:"at"`
@@ -44,7 +44,7 @@ type PassedGate struct {
 
 	Commit string    `json:"commit"`
 	At     time.Time `json:"at"`
-	// Central are the rules of the server that held, or nil. It is a pointer so that the type stays comparable.
+	// Central are the central rules that were in force, or nil. It is a pointer so that the type stays comparable.
 	Central *[]project.CentralRule `json:"central,omitempty"`
 }
 
@@ -63,7 +63,7 @@ const (
 // Open reports whether the repair has not ended.
 func (r Repair) Open() bool { return r.Status == RepairWaiting || r.Status == RepairRunning }
 
-// Expired reports whether the request is too old to act on. It lasts as long as a waiting gate is listed.
+// Expired reports whether the request is too old to act on.
 func (r Repair) Expired(now time.Time) bool { return now.After(r.At.Add(48 * time.Hour)) }
 
 // Describe says what was asked for, with the texts of users passed through quote.
@@ -81,7 +81,7 @@ func (r Repair) Describe(quote func(string) string) string {
 	return "replace " + strings.Join(addresses, ", ") + " in " + quote(r.Root)
 }
 
-// RepairPath returns the ledger path of a project's nth repair.
+// RepairPath returns the ledger path of a workspace project's nth repair.
 func RepairPath(prefix string, n int) string { return prefix + "_repairs/" + strconv.Itoa(n) + ".json" }
 
 // JSON returns the repair as stored.

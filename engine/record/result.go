@@ -55,7 +55,8 @@ func (r Result) Effect(planned changeset.Action) changeset.Action {
 // MayHaveApplied reports whether only a later plan can tell that the change was made. A cloud can finish one
 // after Terraform has stopped waiting for it.
 func (r Result) MayHaveApplied() bool {
-	return r.Outcome == OutcomeUnknown || r.Outcome == OutcomeFailed && r.Partly == ""
+	failedWithoutTrace := r.Outcome == OutcomeFailed && r.Partly == ""
+	return r.Outcome == OutcomeUnknown || failedWithoutTrace
 }
 
 // Describe returns the result in words.

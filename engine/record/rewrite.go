@@ -6,7 +6,7 @@ import (
 )
 
 // Rewrite records that a branch has lost a commit which an environment had deployed. The environment's
-// history then starts again, with one landing from Base to Commit.
+// history then starts again, as if one merge had led from Base to Commit.
 type Rewrite struct {
 	Version int    `json:"version"`
 	Env     string `json:"env"`
@@ -16,14 +16,14 @@ type Rewrite struct {
 	Base     string `json:"base"`
 	// Pushed is Base if that is the first commit of the new history. Its authors count as those of Commit.
 	Pushed string `json:"pushed,omitempty"`
-	// Rules are the commits whose rules held before.
+	// Rules are the commits whose approval requirements were in force before.
 	Rules     []string `json:"rules"`
 	Timestamp string   `json:"timestamp"`
 	// Approved is set in [States] once an apply has started with the approval that a rewrite needs.
 	Approved bool `json:"approved,omitempty"`
 }
 
-// RewritePath is the record of the rewrite whose first landing is a commit.
+// RewritePath returns the ledger path of the Rewrite with a Commit.
 func RewritePath(prefix, env, sha string) string { return sharded(prefix+"_rewrites/", env, sha) }
 
 // JSON returns the record as stored.

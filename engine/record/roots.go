@@ -10,7 +10,7 @@ import (
 
 // Roots says at which commit each member of an environment was last up to date.
 type Roots struct {
-	// Commit is the newest commit at which every member was. It is "" before the first complete apply.
+	// Commit is the newest commit at which all members were up to date. It is "" before the first complete apply.
 	Commit string
 	// Ahead has the members that have been up to date at a newer one.
 	Ahead map[string]string

@@ -19,7 +19,7 @@ type Running struct {
 	Repeatable bool `json:"repeatable,omitempty"`
 	// Group reports that it belongs to a group, whose lock on the ledger excludes other machines.
 	Group bool `json:"group,omitempty"`
-	// Started reports that it is known to have started, and that nobody saw its result.
+	// Started reports that it is known to have started, and that its result is unknown.
 	Started bool `json:"started,omitempty"`
 	// Lost reports that a later apply has stopped for the step, and asked a person to check it.
 	Lost bool `json:"lost,omitempty"`

@@ -8,11 +8,11 @@ type States struct {
 	Version int              `json:"version"`
 	Env     string           `json:"env"`
 	Roots   map[string]State `json:"roots,omitempty"`
-	// Idle has, by root, the code that it has deployed and not run.
+	// Idle has, by root, the merges that changed its code but gave it an empty plan.
 	Idle map[string]Idle `json:"idle,omitempty"`
 	// Rewrite is set from a rewrite of the branch until every root has applied it.
 	Rewrite *Rewrite `json:"rewrite,omitempty"`
-	// Left has the states whose roots a rule no longer declares, by a hash of their location.
+	// Left has the states whose roots a root rule no longer declares, by a hash of their location.
 	Left map[string]LeftState `json:"left,omitempty"`
 	// Awaited has, by a hash of its location, the environment that had not yet approved the move of a state to this one.
 	Awaited map[string]string `json:"awaited,omitempty"`
@@ -39,7 +39,8 @@ type LeftState struct {
 	Successor string `json:"successor,omitempty"`
 }
 
-// Idle is the merges that a root has passed with an empty plan since it last applied changes.
+// Idle lists the merges that gave a root an empty plan since it last applied changes. Their code first runs with
+// its next change, so their approvals still matter.
 type Idle struct {
 	// State is a hash of the root's state location, to recognise the root under a new name.
 	State string `json:"state,omitempty"`
@@ -55,7 +56,7 @@ type IdleMerge struct {
 	// Unreviewed reports that nobody approved it. Only then are its Authors listed.
 	Unreviewed bool     `json:"unreviewed,omitempty"`
 	Authors    []string `json:"authors,omitempty"`
-	// Needs is Merge.Needs of an unreviewed one.
+	// Needs is copied from the Merge, if that is unreviewed.
 	Needs []string `json:"needs,omitempty"`
 	// Adopted reports that the root got this code from a later merge; see Merge.Adopted.
 	Adopted bool `json:"adopted,omitempty"`
@@ -72,7 +73,7 @@ type State struct {
 	Destroyed bool `json:"destroyed,omitempty"`
 }
 
-// LeftFor reports whether a plan has found another state than this one, which has resources.
+// LeftFor reports whether this state has resources, and a plan has read a different or an empty state instead.
 func (s State) LeftFor(lineage string, empty bool) bool {
 	if s.Lineage != "" && lineage != "" {
 		return s.Resources > 0 && s.Lineage != lineage

@@ -35,7 +35,8 @@ func (s Span) IdleAndAdopted() map[string]record.Idle {
 	return idle
 }
 
-// IdleUnderNewNames returns Idle, also under the names that the span's merges and then a pull request give roots.
+// IdleUnderNewNames returns Idle, with each renamed root also listed under its new name. pending has the renames of
+// an open pull request.
 func (s Span) IdleUnderNewNames(pending map[string]string) map[string]record.Idle {
 	idle := s.Idle
 	follow := func(renamed map[string]string) {
@@ -70,16 +71,20 @@ func (s Span) Adoptable() (all []record.IdleMerge) {
 	}
 	for _, m := range slices.Backward(s.Merges) {
 		for _, root := range m.Changed {
-			if root != project.RulesMember && !s.HasApplied(root, m.Commit) && m.SameCode[root].After == "" {
-				add(AsIdle(m, m.ApprovedSources[root] == "" && !slices.Contains(m.Reviewed, root)))
+			onlyComments := m.SameCode[root].After != ""
+			if root == project.RulesMember || s.HasApplied(root, m.Commit) || onlyComments {
+				continue
 			}
+			unreviewed := m.ApprovedSources[root] == "" && !reviewedWithoutPlan(m, root)
+			add(AsIdle(m, unreviewed))
 		}
 	}
 	return all
 }
 
-// Adopt returns, by root, those of some commits that are Adoptable and that the root does not carry. A revert cancels
-// only the edits to the inputs that the root had then.
+// Adopt returns the merges that each root adopts. commits has, by root, the merges that edited the files which it
+// begins to use. A root does not adopt a merge that it carries anyway, unless that is reverted: the revert undid
+// only the edits to the files that the root used then.
 func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	if len(commits) == 0 {
 		return nil
@@ -88,7 +93,11 @@ func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	for _, m := range s.Adoptable() {
 		at := s.Position(m.Commit)
 		for root, used := range commits {
-			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct || s.IsReverted(m.Commit, root)) {
+			if !slices.Contains(used, m.Commit) {
+				continue
+			}
+			carried := at >= 0 && Concerns(s.Merges[at], root, nil) == Direct
+			if !carried || s.IsReverted(m.Commit, root) {
 				adopted[root] = append(adopted[root], m)
 			}
 		}

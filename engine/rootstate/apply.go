@@ -15,7 +15,7 @@ type Apply struct {
 
 	Path         Path
 	Commit, Base string
-	Machine      string // the ID of the one that applies
+	Machine      string // the ID of the machine that applies
 	// ByHand reports that a person has run the job or command. Beside has the tokens of the running applies.
 	ByHand bool
 	Beside []string
@@ -29,21 +29,23 @@ type Apply struct {
 	Plans map[string]Plan
 	// OnlyWave is the only wave to apply; 0 means all.
 	OnlyWave int
-	Earlier  Chain
+	// Earlier are the environments that must apply a change before this one.
+	Earlier Chain
 	// Histories is the result of Trace.
 	Histories map[string]History
-	// Busy includes the result of [Env.Busy]. Those roots are in Plans, but were not planned.
+	// Busy has the roots that wait for another running apply; see [Env.Busy]. They are in Plans, but were not planned.
 	Busy Stops
 	// Reverted has the roots with a change that a newer commit undoes.
 	Reverted Stops
-	// Quorum has the approvals of single people, and Idle is that of the apply's Span.
+	// Quorum has each user's approvals of single plans, which may add up. Idle has the idle merges of each root.
 	Quorum Quorum
 	Idle   map[string]record.Idle
 }
 
 // Plan is the facts about one root's plan.
 type Plan struct {
-	// Empty reports that it has no changes. Its code Runs even so if its group has changes.
+	// Empty reports that it has no changes. Runs reports that its code will run, which an empty plan does if its group
+	// has changes.
 	Empty, Runs bool
 	Failed      bool
 	// Once reports that applying it twice could create or run something twice.
@@ -62,8 +64,8 @@ type Plan struct {
 	Hotfix bool
 }
 
-// Cover decides each root of a plan by the approved plans since that root's own commit. notRun has
-// the roots whose code does not run.
+// Cover decides for each root whether the plans that were approved since its last apply cover its new plan. notRun
+// has the roots whose code does not run.
 func (a Apply) Cover(approved []cover.Merge, plan cover.Side, notRun map[string]bool) cover.Report {
 	all := cover.Report{Also: map[string][]*cover.Merge{}}
 	for _, m := range plan.Doc.Members {
@@ -84,10 +86,13 @@ func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[str
 	}
 	root := plan.Doc.Members[0].Member
 	first := decide(approved, plan, notRun)
-	if first.Complete() || len(a.Quorum.Votes) == 0 && !a.hasReverts() {
+	if first.Complete() {
 		return first.Members[0], first.Also[root]
 	}
-	approved, atGates := a.withoutSettled(root, approved)
+	if len(a.Quorum.Votes) == 0 && !a.hasReverts() { // nothing else could cover it
+		return first.Members[0], first.Also[root]
+	}
+	approved, atGates := a.withoutApprovedMerges(root, approved)
 	// The plan of a cancelled merge may cover the root, but must not hide an older one.
 	uncancelled := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return !p.AtGate && a.Cancels(p.Commit, root) })
 	var verdicts []cover.Verdict
@@ -104,9 +109,9 @@ func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[str
 	return a.byQuorum(verdicts[0], plan)
 }
 
-// withoutSettled returns plans that include only the merges which are still unapproved for a root, and the votes
-// that approve the others.
-func (a Apply) withoutSettled(root string, approved []cover.Merge) (plans []cover.Merge, by Votes) {
+// withoutApprovedMerges removes from each plan's Includes the merges that no longer need an approval for a root. It
+// also returns the votes that approved them.
+func (a Apply) withoutApprovedMerges(root string, approved []cover.Merge) (plans []cover.Merge, by Votes) {
 	span := Span{Range: a.Range, Idle: a.Idle}
 	for _, p := range approved {
 		var left []cover.Included
@@ -135,9 +140,11 @@ func withOnly(plan cover.Side, m changeset.Member) cover.Side {
 	return plan
 }
 
-// unused returns the approved plans that a root has not used, with what earlier attempts did to it.
+// unused returns the approved plans that a root has not applied. It marks those that an earlier apply has started,
+// and those that a hold or a revocation voids.
 func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge) {
-	started, hold := slices.Index(a.Commits, a.StartedAt(root)), a.HoldOn(root)
+	started := slices.Index(a.Commits, a.StartedAt(root))
+	hold := a.HoldOn(root)
 	for _, p := range approved {
 		if a.HasApplied(root, p.Commit) {
 			continue
@@ -165,17 +172,23 @@ func (a Apply) describe(hold record.Hold) string {
 // HoldOn returns the hold that stops a root's older approvals, or the zero Hold.
 func (a Apply) HoldOn(root string) record.Hold {
 	for _, h := range slices.Backward(a.Holds.Holds) {
-		if h.Cause != record.Frozen && h.Has(root) && a.isHeldBy(h, root) && (h.Source == "" || h.Source == a.Plans[root].Source) {
+		if h.Cause == record.Frozen || !h.Has(root) {
+			continue
+		}
+		sameInputs := h.Source == "" || h.Source == a.Plans[root].Source
+		if sameInputs && a.isHeldBy(h, root) {
 			return h
 		}
 	}
 	return record.Hold{}
 }
 
-// NeedsApproval reports whether a root is uncovered, and an approval of its present plan would let it
-// start. By root, a hole is approved once its upstream has applied.
+// NeedsApproval reports whether no approval covers a root, and an approval of its present plan would let it start.
+// By root, a plan that reads an unknown output is approved only after its upstream has applied.
 func (a Apply) NeedsApproval(v cover.Verdict) bool {
-	if p := a.Plans[v.Member]; v.Status != cover.Uncovered || p.Failed || p.Hole && a.ByRoot || a.Busy[v.Member].Busy() {
+	p := a.Plans[v.Member]
+	awaitsUpstream := p.Hole && a.ByRoot
+	if v.Status != cover.Uncovered || p.Failed || awaitsUpstream || a.Busy[v.Member].Busy() {
 		return false
 	}
 	return v.Code != cover.CodeHeld || !needsRetry(a.HoldOn(v.Member).Cause)

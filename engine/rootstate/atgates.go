@@ -14,7 +14,8 @@ func (s Span) Approving(q Quorum, m cover.Included, root string) Votes {
 		m.Authors = nil
 	}
 	running := q.Votes.Where(func(v Vote) bool {
-		return cover.Shows(v.Doc, root) && !v.Idle(root) && v.Sources[root] != "" && !s.HasApplied(root, v.Commit) && m.ApprovedBy(v.Approvers, 1)
+		runsRoot := cover.Shows(v.Doc, root) && !v.Idle(root) && v.Sources[root] != ""
+		return runsRoot && !s.HasApplied(root, v.Commit) && m.ApprovedBy(v.Approvers, 1)
 	})
 	for _, atGate := range running {
 		if !atGate.AtGate || !s.isBelow(m, atGate, root) {
@@ -36,13 +37,16 @@ func (s Span) isBelow(m cover.Included, v Vote, root string) bool {
 	return slices.ContainsFunc(s.Idle[root].Merges, func(idle record.IdleMerge) bool { return idle.Commit == m.Commit && !idle.Adopted })
 }
 
-// StillUnapproved leaves out of some unapproved merges the roots for which they are cancelled, or approved at a gate.
-// It also returns the votes that approve the latter.
+// StillUnapproved narrows unapproved merges to the roots for which they were neither reverted nor approved later at
+// a gate. It also returns the votes at those gates.
 func (s Span) StillUnapproved(q Quorum, merges []cover.Included) (left []cover.Included, by Votes) {
 	for _, m := range merges {
 		known := m.Members != nil
 		m.Members = slices.DeleteFunc(slices.Clone(m.Members), func(root string) bool {
-			if s.Cancels(m.Commit, root) || m.Deployed && s.IsReverted(m.Commit, root) && !s.adopts(m.Commit, root) {
+			if s.Cancels(m.Commit, root) {
+				return true
+			}
+			if m.Deployed && s.IsReverted(m.Commit, root) && !s.adopts(m.Commit, root) { // reverted before its code ran
 				return true
 			}
 			votes := s.Approving(q, m, root)

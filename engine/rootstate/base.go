@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// BaseOf returns the commit that an apply measures from, which is the last applied one. Before the
+// BaseOf returns the commit that an apply is compared with, which is the last applied one. Before the
 // first apply, it is the oldest base that the ledger or the caller names, so that no unapplied change
 // is lost. Failing that, it is the previous green commit, or else the parent.
 func (e Env) BaseOf(commit, given string, line []string, green map[string]bool) string {
@@ -20,7 +20,8 @@ func (e Env) BaseOf(commit, given string, line []string, green map[string]bool) 
 	}
 	var oldest, previousGreen, parent string
 	for _, c := range line[slices.Index(line, commit)+1:] {
-		if parent = cmp.Or(parent, c); green[c] {
+		parent = cmp.Or(parent, c)
+		if green[c] {
 			previousGreen = cmp.Or(previousGreen, c)
 		}
 		if slices.Contains(named, c) {

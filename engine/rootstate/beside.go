@@ -13,27 +13,34 @@ import (
 
 // Applies by root can overlap. Before a newer one plans, each running one hands the environment over:
 // what it has finished is recorded, and it reserves the roots that it may still change. From then on it
-// starts and records only those, and the newer one leaves them and their relatives alone.
+// starts and records only those, and the newer one skips them and the roots that are linked to them.
 
 // Reserved returns the roots that a running apply may still change. stops are those that it did not start.
 func Reserved(passes run.Passes, stops Stops) (roots []string) {
 	if len(passes) == 0 {
 		return nil
 	}
-	main, components := passes[0], map[string]bool{}
+	main := passes[0]
+	components := map[string]bool{} // of the reserved roots
 	isOpen := func(name string) bool {
 		m := main.Members[name]
-		return m != nil && stops[name].Cause == "" && (components[m.Component] || mayChange(main, m, passes.Member(name).Status))
+		if m == nil || stops[name].Cause != "" {
+			return false
+		}
+		return components[m.Component] || mayChange(main, m, passes.Member(name).Status)
 	}
-	lowest := math.MaxInt // order of a reserved root
+	lowest := math.MaxInt // the lowest order of a reserved root
 	for grown := true; grown; {
 		grown = false
 		for _, name := range lists.Without(main.Order, roots) {
 			m := main.Members[name]
 			// A reader is planned again if what it read changes later in the run, and so are the higher orders.
-			if isOpen(name) || stops[name].Cause == "" && (m.Order > lowest || slices.ContainsFunc(m.Links.Upstream, isOpen)) {
+			mayReplan := stops[name].Cause == "" && (m.Order > lowest || slices.ContainsFunc(m.Links.Upstream, isOpen))
+			if isOpen(name) || mayReplan {
 				lowest = min(lowest, m.Order)
-				roots, components[m.Component], grown = append(roots, name), true, true
+				roots = append(roots, name)
+				components[m.Component] = true
+				grown = true
 			}
 		}
 	}
@@ -48,12 +55,17 @@ func mayChange(main *run.State, m *run.MemberState, status run.Status) bool {
 	}
 	appliesLater := func(name string) bool {
 		upstream := main.Members[name]
-		return upstream != nil && upstream.Wave >= m.Wave && upstream.Component != m.Component && (m.Group == "" || upstream.Group != m.Group)
+		if upstream == nil {
+			return false
+		}
+		sameGroup := m.Group != "" && upstream.Group == m.Group
+		return upstream.Wave >= m.Wave && upstream.Component != m.Component && !sameGroup
 	}
-	return status != run.Applied && status != run.NoChanges || m.Links.Gated || slices.ContainsFunc(m.Links.Upstream, appliesLater)
+	done := status == run.Applied || status == run.NoChanges
+	return !done || m.Links.Gated || slices.ContainsFunc(m.Links.Upstream, appliesLater)
 }
 
-// Continues reports whether an apply has handed the environment over, and no run has taken over from it.
+// Continues reports whether an apply is finishing its reserved roots while newer applies may run.
 func (e Env) Continues(token string) bool {
 	if e.Attempt == nil {
 		return false
@@ -75,7 +87,8 @@ func (e Env) CanHandOver(token string) bool {
 	return e.Owns(token) && !e.Attempt.Settled && !e.IsApplied(e.Attempt.Commit)
 }
 
-// Own returns a function that reports whether a root's records are for an apply to write. Each root has one such apply.
+// Own returns a function that reports whether an apply may write a root's records. Of overlapping applies, only one
+// may.
 func (e Env) Own(a Apply, token string) func(root string) bool {
 	if reserved := e.ReservedBy(token); e.Continues(token) {
 		return func(root string) bool { return slices.Contains(reserved, root) }
@@ -83,11 +96,12 @@ func (e Env) Own(a Apply, token string) func(root string) bool {
 	return func(root string) bool { return !a.Busy[root].Busy() }
 }
 
-// settle notes in the attempt that an apply by root has recorded its roots, apart from those that it reserves.
-func (e *Env) settle(a Apply, end End) {
+// markSettled notes in the attempt that an apply by root has recorded its roots, apart from those that it reserves.
+func (e *Env) markSettled(a Apply, end End) {
 	continues := e.Continues(end.Token)
 	if !continues {
-		e.Attempt.Settled, e.Attempt.Started = true, nil
+		e.Attempt.Settled = true
+		e.Attempt.Started = nil
 	}
 	if continues || len(end.Reserved) > 0 {
 		beside := map[string]record.Reservation{}
@@ -99,7 +113,8 @@ func (e *Env) settle(a Apply, end End) {
 
 func (e Env) reservations(tokens []string) map[string]record.Reservation {
 	kept := maps.Clone(cmp.Or(e.Attempt, &record.Attempt{}).Beside)
-	if maps.DeleteFunc(kept, func(token string, _ record.Reservation) bool { return !slices.Contains(tokens, token) }); len(kept) == 0 {
+	maps.DeleteFunc(kept, func(token string, _ record.Reservation) bool { return !slices.Contains(tokens, token) })
+	if len(kept) == 0 {
 		return nil
 	}
 	return kept
@@ -112,7 +127,7 @@ func (e Env) checkReserved(s Step) Check {
 	return Checked("")
 }
 
-// Estate is the facts about the roots of a commit that is applied beside others.
+// Estate describes the roots of a commit that is about to apply while other applies are running.
 type Estate struct {
 	Roots []Identity
 	// Selected are those that the apply would plan. Upstream has what each of them depends on or reads.
@@ -125,28 +140,32 @@ type Estate struct {
 // Busy returns the selected roots that an apply has to leave alone while others are running, which are given by
 // token. If the commit has renamed, disabled or moved a reserved root, any root could have its resources, so all wait.
 func (e Env) Busy(running map[string]*run.State, at Estate) Stops {
-	busy, identities := Stops{}, map[string]Identity{}
+	busy := Stops{}
+	identities := map[string]Identity{}
 	for _, id := range at.Roots {
 		identities[id.Name] = id
 	}
 	var reserved []*run.MemberState
 	for token, state := range running {
 		for _, root := range e.ReservedBy(token) {
-			reserved, busy[root] = append(reserved, state.Members[root]), record.Stop{Cause: record.Applying, Started: state.Commit}
+			reserved = append(reserved, state.Members[root])
+			busy[root] = record.Stop{Cause: record.Applying, Started: state.Commit}
 		}
 	}
 	// The earliest wave comes first, so that a stop names the root that holds up the rest.
 	slices.SortFunc(reserved, func(x, y *run.MemberState) int { return cmp.Or(x.Wave-y.Wave, cmp.Compare(x.Member, y.Member)) })
 	var queue []string
 	for _, m := range reserved {
-		root, then := m.Member, m.Links
+		root := m.Member
+		then := m.Links // at the commit of the running apply
 		queue = append(queue, root)
 		moved := !slices.Contains(at.Selected, root) || identities[root].State != then.State
 		for _, other := range at.Selected {
 			sameState := then.State != "" && identities[other].State == then.State
 			isRead := slices.Contains(then.Upstream, other) || slices.Contains(at.Upstream[root], other)
 			if !busy[other].Busy() && (moved || sameState || isRead) {
-				busy[other], queue = record.Stop{Cause: record.Queued, By: root}, append(queue, other)
+				busy[other] = record.Stop{Cause: record.Queued, By: root}
+				queue = append(queue, other)
 			}
 		}
 	}
@@ -158,16 +177,22 @@ func queueDependents(busy Stops, queue []string, at Estate, identities map[strin
 	for ; len(queue) > 0; queue = queue[1:] {
 		root := queue[0]
 		for _, other := range at.Selected {
-			if !busy[other].Busy() && (at.Orders[other] > at.Orders[root] || slices.Contains(at.Upstream[other], root) || identities[other].Component == identities[root].Component) {
-				busy[other], queue = record.Stop{Cause: record.Queued, By: cmp.Or(busy[root].By, root)}, append(queue, other)
+			if busy[other].Busy() {
+				continue
+			}
+			appliesLater := at.Orders[other] > at.Orders[root] || slices.Contains(at.Upstream[other], root)
+			sameComponent := identities[other].Component == identities[root].Component
+			if appliesLater || sameComponent {
+				busy[other] = record.Stop{Cause: record.Queued, By: cmp.Or(busy[root].By, root)}
+				queue = append(queue, other)
 			}
 		}
 	}
 	return busy
 }
 
-// Unblocked reports whether an apply left a root alone that has something to apply, and is free now that only
-// some roots are reserved.
+// Unblocked reports whether a root that waited for another apply has changes and can start now. reserved are the
+// roots that running applies still hold.
 func (r Range) Unblocked(stops Stops, reserved []string) bool {
 	for root, stop := range stops {
 		if !stop.Busy() || slices.Contains(reserved, cmp.Or(stop.By, root)) {

@@ -12,12 +12,13 @@ func (e *Env) CancelMerge(merge string, roots []string, by, timestamp string) {
 	e.Holds.Holds = append(e.Holds.Holds, hold) // older holds stay, because they also stop older commits
 }
 
-// OwnedBy returns those of some roots whose unapplied changes belong to a merge.
+// OwnedBy returns the given roots whose unapplied changes belong to a merge.
 func (r Range) OwnedBy(merge string, roots []string) []string {
 	return slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return !slices.Contains(r.owners(root), merge) })
 }
 
-// isHeldBy is false for the hold of a merge that the range lacks, or that the root has applied.
+// isHeldBy reports whether a hold matters to this apply. The cancel of a merge does not if the range lacks that
+// merge, or the root has applied it.
 func (r Range) isHeldBy(h record.Hold, root string) bool {
 	return h.Merge == "" || slices.Contains(r.Commits, h.Merge) && !r.HasApplied(root, h.Merge)
 }

@@ -25,7 +25,8 @@ func (s Stops) Waits() Stops {
 
 // Decide returns the roots that may not start. covered has their verdicts, including those of open gates.
 func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
-	verdicts, stops := map[string]cover.Verdict{}, Stops{}
+	verdicts := map[string]cover.Verdict{}
+	stops := Stops{}
 	for _, v := range covered.Members {
 		verdicts[v.Member] = v
 	}
@@ -40,9 +41,12 @@ func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
 	return a.stopAll(stops)
 }
 
-// ownStop returns the first reason that a root itself has not to start, or the zero Stop.
+// ownStop returns the first reason why a root may not start, whatever the other roots do, or the zero Stop.
 func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop {
-	p, hold, wait := a.Plans[root], a.HoldOn(root), a.wait(root, now)
+	p := a.Plans[root]
+	hold := a.HoldOn(root)
+	wait := a.wait(root, now)
+	awaitsRetry := needsRetry(hold.Cause) && (a.ByRoot || v.Code == cover.CodeHeld)
 	switch {
 	case a.Busy[root].Busy():
 		return a.Busy[root]
@@ -50,9 +54,9 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 		return wait
 	case p.Failed:
 		return record.Stop{Cause: record.PlanFailed}
-	case v.Status == cover.Uncovered && needsRetry(hold.Cause) && (a.ByRoot || v.Code == cover.CodeHeld):
+	case v.Status == cover.Uncovered && awaitsRetry:
 		return record.Stop{Cause: hold.Cause, Started: a.StartedAt(root)}
-	case wait.Cause != "" && a.ByRoot: // a whole asks for its approval first
+	case wait.Cause != "" && a.ByRoot: // an apply as a whole asks for its approval before it waits
 		return wait
 	case a.NeedsApproval(v):
 		return record.Stop{Cause: record.NotApproved}
@@ -64,7 +68,8 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 
 // wait returns the freeze, the lost step, the revert or the earlier environment that a root waits for, or the zero Stop.
 func (a Apply) wait(root string, now time.Time) record.Stop {
-	p, h := a.Plans[root], a.Histories[root]
+	p := a.Plans[root]
+	h := a.Histories[root]
 	if freeze := a.Holds.Freeze(root); freeze != nil && p.Runs {
 		return record.Stop{Cause: record.Frozen, By: freeze.By}
 	}
@@ -130,14 +135,15 @@ func (a Apply) Frozen() Stops {
 	return nil
 }
 
-// stopAll is the rule for applying as a whole: one stop, or a closed gate, stops every root with changes.
+// stopAll decides an apply as a whole: one stop, or a closed gate, stops every root with changes.
 func (a Apply) stopAll(stops Stops) Stops {
 	if a.Approved && len(stops) == 0 {
 		return stops
 	}
 	for root, p := range a.Plans {
 		// After an apply by root, only its stop records that a root has left its deployed commit.
-		unchanged := p.Empty && (a.Unfinished != "" || a.StartedAt(root) == "") && !a.Holds.Stopped[root].Busy()
+		partlyApplied := a.Unfinished == "" && a.StartedAt(root) != ""
+		unchanged := p.Empty && !partlyApplied && !a.Holds.Stopped[root].Busy()
 		switch cause := stops[root].Cause; {
 		case unchanged && cause == record.NotApproved: // only its group has changes
 			delete(stops, root)

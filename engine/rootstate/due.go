@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Approval is one that an apply would read.
+// Approval is an approval that the next apply would read.
 type Approval struct {
 	// ID is stored in the ledger; see ShortHash. Timestamp is "" for the approval of a merge.
 	ID, Timestamp string
@@ -23,7 +23,7 @@ type Approval struct {
 	Hotfix bool
 }
 
-// ShortHash returns the form in which approvals and news are stored.
+// ShortHash returns the hash by which the ledger remembers an approval or a [News].
 func ShortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // News is what has happened since the last apply of a commit stopped.
@@ -63,24 +63,32 @@ func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.T
 	n := News{commit: commit, known: e.StoppedAt(commit)}
 	isStopped := func(root string) bool { return e.Holds.Stopped[root].Cause != "" }
 	for _, a := range approvals {
-		n.Approvals, n.newest = append(n.Approvals, a.ID), max(n.newest, a.Timestamp)
+		n.Approvals = append(n.Approvals, a.ID)
+		n.newest = max(n.newest, a.Timestamp)
+		unread := e.IsUnread(commit, a.ID)
 		helps := a.Roots == nil || slices.ContainsFunc(a.Roots, isStopped)
-		n.approved = n.approved || !n.known || e.IsUnread(commit, a.ID) && helps
-		n.hotfix = n.hotfix || a.Hotfix && e.IsUnread(commit, a.ID)
+		if !n.known || (unread && helps) {
+			n.approved = true
+		}
+		if unread && a.Hotfix {
+			n.hotfix = true
+		}
 	}
 	if !n.known {
 		return n
 	}
 	for _, name := range slices.Sorted(maps.Keys(e.Holds.Stopped)) {
-		if root := e.Root(name); root.isReleased(earlier, now) || root.Stop.Cause.Lost() && !slices.Contains(e.Lost(), name) {
+		root := e.Root(name)
+		checkedByUser := root.Stop.Cause.Lost() && !slices.Contains(e.Lost(), name)
+		if root.isReleased(earlier, now) || checkedByUser {
 			n.released = append(n.released, name+e.releaseOf(name))
 		}
 	}
 	return n
 }
 
-// releaseOf tells the end of a root's stop from that of its earlier stops at the same commit. Otherwise a
-// job would take the second for the news that it has already run for.
+// releaseOf identifies the end of a root's stop. Without it, a second unfreeze at the same commit would have the
+// same [record.Mark] as the first, and start no job.
 func (e Env) releaseOf(name string) string {
 	stop := e.Root(name).Stop
 	if stop.Cause != record.Frozen {
@@ -112,15 +120,16 @@ func (n News) Repeats() bool { return n.known && !n.unblocks() }
 // Resumes reports whether a server should apply again although no gate of its stored run has opened.
 // By root, that run does not know the gates of earlier runs, so any new approval counts.
 func (n News) Resumes(byRoot bool) bool {
-	return n.known && (len(n.released) > 0 || n.hotfix || byRoot && n.approved)
+	newApproval := n.hotfix || (byRoot && n.approved)
+	return n.known && (len(n.released) > 0 || newApproval)
 }
 
-// Mark returns what a job leaves on the ledger when it runs for the news.
+// Mark returns what a job records when it starts, so that the same news starts no second job.
 func (n News) Mark() record.Mark {
 	return record.Mark{Version: record.Version, Commit: n.commit, News: ShortHash(fmt.Sprint(n.Approvals, n.released))}
 }
 
-// requested is the number of approvals in the mark of a request. No job's mark has it.
+// requested is the value of Mark.Approvals when a user has asked for an apply.
 const requested = -1
 
 // RequestMark returns the mark that makes the apply of a commit due until a job runs it.
@@ -128,13 +137,14 @@ func RequestMark(commit string) record.Mark {
 	return record.Mark{Version: record.Version, Commit: commit, Approvals: requested}
 }
 
-// Due returns what the ledger says about the job for an unapplied green commit. last is the mark of the
-// last job, or nil.
+// Due returns the facts that decide whether an unapplied green commit needs another apply job. last is the mark of
+// the last job, or nil.
 func (e Env) Due(n News, last *record.Mark) reconcile.Apply {
 	apply := reconcile.Apply{Unapplied: true}
 	switch {
 	case last != nil && last.Commit == n.commit:
-		apply.Last, apply.Requested = reconcile.Stopped, last.Approvals == requested
+		apply.Last = reconcile.Stopped
+		apply.Requested = last.Approvals == requested
 		apply.Changed = n.unblocks() && last.News != n.Mark().News
 	case e.Attempted() == n.commit: // a server leaves no mark
 		apply.Last = reconcile.Stopped

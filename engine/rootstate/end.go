@@ -72,7 +72,8 @@ func (r Result) stop(commit string, cancelled bool) (stop record.Stop) {
 	case r.WaitsAt != NoGate:
 		stop.Cause = record.NotApproved
 	case r.BlockedBy != "":
-		stop.Cause, stop.By = record.Dependency, r.BlockedBy
+		stop.Cause = record.Dependency
+		stop.By = r.BlockedBy
 	default:
 		stop.Cause = record.NotStarted
 	}
@@ -96,7 +97,8 @@ func (a Apply) Left(end End) Stops {
 			stop = end.Results[root].stop(a.Commit, end.Cancelled != "")
 		}
 		if stop.Cause != "" {
-			stop.Started, stop.Upstream = cmp.Or(stop.Started, a.StartedAt(root)), a.Upstream[root]
+			stop.Started = cmp.Or(stop.Started, a.StartedAt(root))
+			stop.Upstream = a.Upstream[root]
 			left[root] = stop
 		}
 	}
@@ -106,9 +108,11 @@ func (a Apply) Left(end End) Stops {
 // After records the end of an apply. One that has started must own the attempt, or continue beside its
 // owner. A correction advances no root, because its commit counts as applied already.
 func (e *Env) After(a Apply, end End) {
-	own, left := e.Own(a, end.Token), a.Left(end)
+	own := e.Own(a, end.Token)
+	left := a.Left(end)
 	e.recordRunning(a, end, own)
-	if e.Ran(slices.DeleteFunc(slices.Clone(end.Ran), func(root string) bool { return !own(root) })); a.Path == Correction {
+	e.Ran(slices.DeleteFunc(slices.Clone(end.Ran), func(root string) bool { return !own(root) }))
+	if a.Path == Correction {
 		return
 	}
 	if !e.Continues(end.Token) {
@@ -129,28 +133,31 @@ func (e *Env) After(a Apply, end End) {
 		e.advance(a, finished)
 		e.releaseLeft(a, finished)
 		e.recordIdle(a, end, finished)
-		e.settle(a, end)
+		e.markSettled(a, end)
 	}
 }
 
 // recordRun stores what the newest apply has read, to tell when another one is due.
 func (e *Env) recordRun(a Apply, end End, left Stops) {
 	h := &e.Holds
-	h.Commit, h.Seen = a.Commit, end.Seen
+	h.Commit = a.Commit
+	h.Seen = end.Seen
 	if len(left) == 0 && a.Plans != nil {
-		h.Commit, h.Seen = "", nil
+		h.Commit = ""
+		h.Seen = nil
 	}
 	if end.Retry {
 		e.Retry(Scope{All: true, AskedAt: end.StartedAt})
 	}
 }
 
-// recordStops stores which of its own roots the run has left. It ends the holds of the others, and holds
-// those that the run has cancelled, failed or sent to a round.
+// recordStops stores why the run's own roots did not finish, and ends the holds of those that did. It holds a root
+// that was cancelled, failed, or needs a new approval because an output changed.
 func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bool) {
 	h := &e.Holds
 	later := e.takeHolds(func(hold record.Hold) bool { return hold.Merge != "" && !slices.Contains(a.Commits, hold.Merge) })
-	others, left := maps.Clone(h.Stopped), maps.Clone(left)
+	others := maps.Clone(h.Stopped)
+	left = maps.Clone(left)
 	maps.DeleteFunc(others, func(root string, _ record.Stop) bool { return own(root) })
 	maps.DeleteFunc(left, func(root string, _ record.Stop) bool { return !own(root) })
 	h.Stopped = left
@@ -184,9 +191,11 @@ func (a Apply) newHold(root string, cause record.Cause, end End) (_ record.Hold,
 	case cause == record.Cancelled:
 		hold.Reason = "was " + end.Cancelled
 	case cause == record.Failed && a.ByRoot:
-		hold.Reason, hold.Source = "failed", a.Plans[root].Source
+		hold.Reason = "failed"
+		hold.Source = a.Plans[root].Source
 	case cause == record.ReadChanged && a.ByRoot: // its round may be approved before this is stored
-		hold.Reason, hold.Timestamp = "stopped because an output that it reads changed", end.StartedAt
+		hold.Reason = "stopped because an output that it reads changed"
+		hold.Timestamp = end.StartedAt
 	default:
 		return hold, false
 	}

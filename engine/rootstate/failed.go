@@ -2,15 +2,14 @@ package rootstate
 
 import (
 	"time"
-
-	"github.com/chant-bot/chant/engine/record"
 )
 
 // FailedAt returns when an apply last left a root partly applied, or the zero time. Without a hold, only the
 // start of that apply is known.
 func (e *Env) FailedAt(root string) time.Time {
 	stop := e.Holds.Stopped[root]
-	if stop.Started == "" || stop.Cause != record.Failed && stop.Cause != record.Cancelled && !stop.Cause.Lost() {
+	interrupted := needsRetry(stop.Cause) || stop.Cause.Lost()
+	if stop.Started == "" || !interrupted {
 		return time.Time{}
 	}
 	var timestamp string

@@ -26,7 +26,9 @@ func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
 		}
 	}
 	for _, m := range slices.Backward(r.Merges) {
-		if c := Concerns(m, root, nil); !r.HasApplied(root, m.Commit) && !r.Cancels(m.Commit, root) && (c == Direct || c == Possible) {
+		concern := Concerns(m, root, nil)
+		mayHaveEdited := concern == Direct || concern == Possible
+		if mayHaveEdited && !r.HasApplied(root, m.Commit) && !r.Cancels(m.Commit, root) {
 			merges = append(merges, m)
 		}
 	}
@@ -42,7 +44,7 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 	if at < 0 {
 		at = len(r.Commits)
 	}
-	if c.Merge.SameCode[c.Root].After != "" || slices.Contains(c.Merge.Reviewed, c.Root) {
+	if c.Merge.SameCode[c.Root].After != "" || reviewedWithoutPlan(c.Merge, c.Root) {
 		return
 	}
 	for _, n := range c.Needs {
@@ -52,9 +54,13 @@ func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func
 				return false
 			}
 			if !p.AtGate && p.Commit == c.Merge.Commit {
-				return len(c.Merge.ApprovedSources) == 0 || c.Merge.ApprovedSources[c.Root] != ""
+				return approvalCounts(c.Merge, c.Root)
 			}
-			return p.AtGate || (passed || slices.Contains(p.OnTopOf, c.Merge.Commit)) && AsksFor(needsOf(c.Root, p.ChangedInputs(name)), n)
+			if p.AtGate {
+				return true
+			}
+			includesChange := passed || slices.Contains(p.OnTopOf, c.Merge.Commit)
+			return includesChange && AsksFor(needsOf(c.Root, p.ChangedInputs(name)), n)
 		}
 		if slices.ContainsFunc(plans, met) {
 			continue

@@ -17,7 +17,7 @@ type Code struct {
 	Changes, Uses func(m record.Merge, root string) bool
 	// Reverts reports whether a merge undoes exactly what an earlier one did to some roots.
 	Reverts func(later, earlier record.Merge, roots []string) bool
-	// Dropped says how an earlier environment has given up a merge that a root still has, or returns the zero Void.
+	// Dropped says why an earlier environment will never apply a merge that a root still has, or returns the zero Void.
 	Dropped func(m record.Merge, root string) Void
 }
 
@@ -27,12 +27,13 @@ const ApproveUntried = "; approve this plan only if it should apply without a tr
 // Void is a reason why some approvals do not cover a root.
 type Void struct {
 	Reason string
-	// Commit is the one that dropped a merge: approvals count from its gates on, because their plans give the
-	// reason. Or it is the revoked merge, and approvals count if they are later than Timestamp.
+	// For a merge that an earlier environment dropped, Commit is the commit that dropped it. Only approvals at the apply
+	// gates of that commit or a later one count, because their plans warn of it. For a revoked merge, Commit is that
+	// merge, and only approvals after Timestamp count.
 	Commit, Timestamp string
 }
 
-// Revocation is the last word on a merged pull request.
+// Revocation says who withdrew the approval of a merged pull request, and when.
 type Revocation struct{ By, Timestamp string }
 
 // LostRoot is a root of an earlier environment that was disabled or removed between a merge's plan and the merge.
@@ -40,7 +41,7 @@ type LostRoot struct{ Name, Env string }
 
 // Past is the facts about the merges behind an apply.
 type Past struct {
-	// Merges has those of the range, and the older ones that are Recent, newest first. Each has its Base.
+	// Merges has the merges of the range and the older ones in Recent, newest first. Each has its Base set.
 	Merges []record.Merge
 	// Recent are the commits that an earlier environment may not have finished, or not long enough ago.
 	Recent []string
@@ -58,9 +59,9 @@ type History struct {
 	// Awaits are the merges that the earlier environments must finish before its code runs. Reads are those
 	// that change a state which it reads there, so that even an empty plan waits.
 	Awaits, Reads []string
-	// Dropped and Revoked void approvals.
+	// Dropped and Revoked are the reasons why some approvals do not count for it.
 	Dropped, Revoked []Void
-	// Idle is its record if it passes the apply with an empty plan.
+	// Idle is what to record as its idle merges if its plan is empty.
 	Idle []record.IdleMerge
 }
 
@@ -204,7 +205,9 @@ func (p Past) revoked(carried []record.Merge) (voids []Void) {
 func (a Apply) voided(p cover.Merge, root string) string {
 	h := a.Histories[root]
 	for _, v := range h.Dropped {
-		if at := slices.Index(a.Commits, v.Commit); !p.AtGate || at >= 0 && slices.Index(a.Commits, p.Commit) > at {
+		at := slices.Index(a.Commits, v.Commit)
+		predatesDrop := at >= 0 && slices.Index(a.Commits, p.Commit) > at
+		if !p.AtGate || predatesDrop {
 			return v.Reason
 		}
 	}
@@ -223,7 +226,8 @@ func (a Apply) Revoked(approved []cover.Merge, release string) string {
 		for _, v := range a.Histories[root].Revoked {
 			includes := func(p cover.Merge) bool {
 				onTop := slices.Contains(p.OnTopOf, v.Commit) || !slices.Contains(a.Commits, v.Commit)
-				return !p.Revoked && p.Lacks[root] == "" && p.Timestamp > v.Timestamp && onTop && cover.Shows(p.Doc, root)
+				valid := !p.Revoked && p.Lacks[root] == ""
+				return valid && p.Timestamp > v.Timestamp && onTop && cover.Shows(p.Doc, root)
 			}
 			if a.Plans[root].Runs && release <= v.Timestamp && !slices.ContainsFunc(approved, includes) {
 				return root + " is not released: " + v.Reason

@@ -60,8 +60,8 @@ func withCommands(exempt []string, roots []Identity) []string {
 	return exempt
 }
 
-// followSteps extends the freeze of a step that has gone to the steps of its kind that appeared with that
-// change. Without a state, nothing tells a rename from a removal and an addition.
+// followSteps keeps a renamed step without a state frozen. Nothing identifies such a step, so when a frozen one
+// disappears, every new step of its kind is frozen.
 func followSteps(hold record.Hold, roots []Identity) record.Hold {
 	before := hold.Steps
 	now := map[string]string{}
@@ -88,8 +88,11 @@ func followSteps(hold record.Hold, roots []Identity) record.Hold {
 	return hold
 }
 
+// followFreeze extends a freeze to the roots that now have a frozen state, and to the other steps of their
+// components.
 func followFreeze(hold record.Hold, roots []Identity) record.Hold {
-	states, components := map[string]string{}, map[string]string{}
+	states := map[string]string{}
+	components := map[string]string{} // a frozen root of each
 	for _, name := range hold.Members {
 		if hold.States[name] != "" {
 			states[name] = hold.States[name]
@@ -98,13 +101,15 @@ func followFreeze(hold record.Hold, roots []Identity) record.Hold {
 	frozen := slices.Collect(maps.Values(states))
 	for _, root := range roots {
 		if slices.Contains(hold.Members, root.Name) || slices.Contains(frozen, root.State) {
-			hold.Members, components[root.Component] = lists.Union(slices.Clone(hold.Members), []string{root.Name}), root.Name
+			hold.Members = lists.Union(slices.Clone(hold.Members), []string{root.Name})
+			components[root.Component] = root.Name
 			if root.State != "" {
 				states[root.Name] = root.State
 			}
 		}
 	}
-	hold.States, hold.Covers = states, map[string]string{}
+	hold.States = states
+	hold.Covers = map[string]string{}
 	for _, root := range roots {
 		if by := components[root.Component]; by != "" && !slices.Contains(hold.Members, root.Name) {
 			hold.Covers[root.Name] = by
@@ -116,10 +121,13 @@ func followFreeze(hold record.Hold, roots []Identity) record.Hold {
 func followIdle(before map[string]record.Idle, roots []Identity) map[string]record.Idle {
 	after := map[string]record.Idle{}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
-		idle, followed := before[name], false
+		idle := before[name]
+		followed := false
 		for _, root := range roots {
-			if root.Name == name || root.State != "" && root.State == idle.State {
-				after[root.Name], followed = record.Idle{State: root.State, Merges: joinIdle(after[root.Name].Merges, idle.Merges)}, true
+			sameState := root.State != "" && root.State == idle.State
+			if root.Name == name || sameState {
+				after[root.Name] = record.Idle{State: root.State, Merges: joinIdle(after[root.Name].Merges, idle.Merges)}
+				followed = true
 			}
 		}
 		if !followed { // it may be enabled again
@@ -138,7 +146,8 @@ func joinIdle(merges, more []record.IdleMerge) []record.IdleMerge {
 	return merges
 }
 
-// Inherit takes over, once, the freezes, unrun code and left-out states of an environment whose states this one gets.
+// Inherit copies the freezes, idle merges and left-out states of a former environment whose states moved to this
+// one. It does so only once.
 func (e *Env) Inherit(former Env) {
 	if slices.Contains(e.Holds.Inherited, former.Name) {
 		return

@@ -51,7 +51,8 @@ func indexOfIdle(merges []record.IdleMerge, commit string) int {
 	return slices.IndexFunc(merges, func(m record.IdleMerge) bool { return m.Commit == commit })
 }
 
-// isUnreviewed reports whether a root has an unapproved merge that is not among its unapplied ones.
+// isUnreviewed reports whether an idle merge lacks an approval, and is not already counted among the root's
+// unapplied merges.
 func (r Range) isUnreviewed(root string, m record.IdleMerge) bool {
 	unapplied := !m.Adopted && slices.Contains(r.Commits, m.Commit) && !r.HasApplied(root, m.Commit)
 	return m.Unreviewed && !unapplied
@@ -59,7 +60,7 @@ func (r Range) isUnreviewed(root string, m record.IdleMerge) bool {
 
 // isReviewed reports whether someone approved what a merge did to a root: on its pull request, or at a later gate.
 func (a Apply) isReviewed(past Past, m record.Merge, root string) bool {
-	if _, revoked := past.Revoked[m.Commit]; !revoked && slices.Contains(m.Reviewed, root) {
+	if _, revoked := past.Revoked[m.Commit]; !revoked && reviewedWithoutPlan(m, root) {
 		return true
 	}
 	return slices.ContainsFunc(past.Approved, func(p cover.Merge) bool {
@@ -77,7 +78,8 @@ func (a Apply) isReviewed(past Past, m record.Merge, root string) bool {
 func (r Range) Unreviewed(idle map[string]record.Idle, roots []string) (all []cover.Included) {
 	for _, root := range slices.Sorted(maps.Keys(idle)) {
 		for _, m := range idle[root].Merges {
-			if !r.isUnreviewed(root, m) || roots != nil && !slices.Contains(roots, root) {
+			asked := roots == nil || slices.Contains(roots, root)
+			if !asked || !r.isUnreviewed(root, m) {
 				continue
 			}
 			i := slices.IndexFunc(all, func(in cover.Included) bool { return in.Commit == m.Commit })
@@ -91,7 +93,7 @@ func (r Range) Unreviewed(idle map[string]record.Idle, roots []string) (all []co
 	return all
 }
 
-// Ran records that the code of some roots has run, under a plan that named what was unreviewed.
+// Ran forgets the idle merges of some roots, because their code has now run under an approved plan.
 func (e *Env) Ran(roots []string) {
 	maps.DeleteFunc(e.States.Idle, func(root string, _ record.Idle) bool { return slices.Contains(roots, root) })
 }
@@ -105,13 +107,14 @@ func (e *Env) recordIdle(a Apply, end End, finished func(root string) bool) {
 		if !finished(root) {
 			continue
 		}
-		if delete(e.States.Idle, root); len(end.Idle[root].Merges) > 0 && !slices.Contains(end.Ran, root) {
+		delete(e.States.Idle, root)
+		if len(end.Idle[root].Merges) > 0 && !slices.Contains(end.Ran, root) {
 			e.States.Idle[root] = end.Idle[root]
 		}
 	}
 }
 
-// WithRevoked returns a root's record, in which some merges have lost their approvals.
+// WithRevoked returns a root's idle merges, with the revoked ones marked as unreviewed.
 func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
 	idle.Merges = slices.Clone(idle.Merges)
 	for i, m := range idle.Merges {
@@ -123,7 +126,8 @@ func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
 	return idle
 }
 
-// RevocablePulls returns the approved pull requests that some root has deployed and not run, sorted.
+// RevocablePulls returns the sorted pull requests whose approved merges are idle for some root. Their code has not
+// run, so they can still be revoked.
 func (e Env) RevocablePulls() (numbers []int) {
 	for _, idle := range e.States.Idle {
 		for _, m := range idle.Merges {

@@ -7,11 +7,11 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// LeftOut is what a commit says about the roots that its rules no longer declare.
+// LeftOut is what a commit says about the roots that its root rules no longer declare.
 type LeftOut struct {
 	// States are those that it leaves out since the last apply.
 	States map[string]record.LeftState
-	// Missed has an entry, which may be empty, for each merge of the apply.
+	// Missed has, for each merge of the apply, the roots that were left out before they applied it.
 	Missed   map[string][]string
 	Abandons func(root string) bool
 	// Awaited has each state of the commit, with the environment that has yet to move it here, or "".
@@ -55,10 +55,11 @@ func (e *Env) releaseLeft(a Apply, finished func(root string) bool) {
 	})
 }
 
-// HasRun reports whether a root has applied a merge of a range, or is doing so. Applying as a whole, it may
-// have without advancing.
+// HasRun reports whether a root has applied a merge of a range, or is doing so. In an apply as a whole, that can be
+// so although the root's recorded commit has not advanced.
 func (e Env) HasRun(r Range, name, merge string) bool {
 	root := e.Root(name)
 	started := root.State.Started == merge || older(r.Commits, merge, root.State.Started)
-	return r.HasApplied(name, merge) || started && (root.Stop.Cause == "" || root.Stop.Cause == record.Applying)
+	stopped := root.Stop.Cause != "" && root.Stop.Cause != record.Applying
+	return r.HasApplied(name, merge) || (started && !stopped)
 }

@@ -2,7 +2,6 @@ package rootstate
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/lists"
@@ -41,15 +40,6 @@ func Readers(m record.Merge) []string { return lists.Union(slices.Clone(m.Reader
 
 // namesRoots reports whether a record lists every root that its merge changed.
 func namesRoots(m record.Merge) bool { return len(m.Changed) > 0 || m.Status == string(report.Nothing) }
-
-// ChangedRoots returns the roots that a merge changed, for display. The first releases recorded only
-// the roots of an approved plan, which stand in for them. known is false if the record has neither.
-func ChangedRoots(m record.Merge) (roots []string, known bool) {
-	if namesRoots(m) || m.PartOf != "" {
-		return m.Changed, true
-	}
-	return slices.Sorted(maps.Keys(m.Sources)), len(m.Sources) > 0
-}
 
 // MergeName returns the number of a merge's pull request, such as #20, or else its short commit.
 func MergeName(m record.Merge) string {
@@ -110,8 +100,8 @@ func (r Range) Carried(roots ...string) (commits []string) {
 	return commits
 }
 
-// Affects is Carries without a merge whose changes to upstream roots never ran, as after a revert.
-// changes reports whether the apply's plan changes a root.
+// Affects is like Carries, but ignores a merge that only changed upstream roots in which it never ran, as after a
+// revert. changes reports whether the apply's plan changes a root.
 func (r Range) Affects(m record.Merge, root string, changes func(root string) bool) bool {
 	ran := func(name string) bool {
 		return name == root || changes(name) || r.HasApplied(name, m.Commit) || r.StartedAt(name) != ""
@@ -132,7 +122,8 @@ func (r Range) Pulls(root string) (numbers []int) {
 			continue
 		}
 		if c > closest {
-			closest, numbers = c, nil
+			closest = c
+			numbers = nil
 		}
 		if m.PR != nil {
 			numbers = append(numbers, *m.PR)

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// State says in a word how far a root is.
+// State is the status of a root that lists show.
 type State string
 
 // The states. Waiting needs a person, and Blocked needs another root or environment.
@@ -69,7 +69,7 @@ const Running = "running"
 // Run is a server's newest apply of an environment, with the status and verdict of its summary.
 type Run struct{ Commit, Status, Verdict string }
 
-// Overview is the facts that say how far an environment's roots are.
+// Overview is the facts from which the status of an environment's roots is derived.
 type Overview struct {
 	Env
 	Line
@@ -87,7 +87,8 @@ type Overview struct {
 // Reached returns the newest commit that a root is up to date with. An environment that applies as a
 // whole does not advance after a failure, although some of its roots have.
 func (o Overview) Reached(name string) string {
-	root, further := o.Root(name), ""
+	root := o.Root(name)
+	further := ""
 	// An apply that plans nothing repeats the stops of the one before it.
 	unplanned := o.Run.Status == string(report.PlanFailed) || slices.ContainsFunc(o.Unsure, o.StoppedAt)
 	// After an apply by root, a root without a stop may still be behind.

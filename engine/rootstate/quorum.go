@@ -39,13 +39,14 @@ func (vs Votes) Where(passes func(Vote) bool) Votes {
 	return slices.DeleteFunc(slices.Clone(vs), func(v Vote) bool { return !passes(v) })
 }
 
-// People returns one vote of each person, starting with a plan that has a root's owners and waivers. Two names
-// with one key are one person.
+// People returns one vote of each user. Votes on a plan that has the root's required owners and waivers come first.
+// Two names with one signing key count as one user.
 func (vs Votes) People(root string) (people Votes) {
 	complete := vs.Where(func(v Vote) bool { return v.Lacks[root] == "" })
 	for _, v := range slices.Concat(complete, vs) {
 		same := func(other Vote) bool {
-			return v.Approval.SamePerson(other.Approval) || v.Key != "" && other.Key == v.Key
+			sameKey := v.Key != "" && other.Key == v.Key
+			return v.Approval.SamePerson(other.Approval) || sameKey
 		}
 		if !slices.ContainsFunc(people, same) {
 			people = append(people, v)
@@ -72,7 +73,7 @@ func (vs Votes) Plans() (plans []*cover.Merge) {
 type Quorum struct {
 	Votes  Votes
 	Needed int
-	// ReviewRules reports that nobody counts for their own merge. Rules then has the rule of each root.
+	// ReviewRules reports that nobody counts for their own merge. Rules then has the review rule of each root.
 	ReviewRules bool
 	Rules       map[string]*gate.ReviewRule
 }
@@ -118,7 +119,8 @@ func (a Apply) Counting(votes Votes, plan cover.Side, root string, withHeld bool
 	})
 }
 
-// byQuorum decides an uncovered root by the approvals of several plans. It also returns those that add up with the verdict's.
+// byQuorum decides an uncovered root by adding up the approvals of several plans. It also returns the plans that
+// count besides the one in the verdict.
 func (a Apply) byQuorum(uncovered cover.Verdict, plan cover.Side) (cover.Verdict, []*cover.Merge) {
 	root := uncovered.Member
 	q := a.Quorum
@@ -132,7 +134,8 @@ func (a Apply) byQuorum(uncovered cover.Verdict, plan cover.Side) (cover.Verdict
 		}
 	}
 	people := counting.People(root)
-	if unapproved := uncovered.Code == cover.CodeNotApproved || uncovered.Code == cover.CodeInvalid; unapproved && len(people) > 0 && len(people) < q.Needed {
+	unapproved := uncovered.Code == cover.CodeNotApproved || uncovered.Code == cover.CodeInvalid
+	if unapproved && len(people) > 0 && len(people) < q.Needed {
 		uncovered.Reason = fmt.Sprintf("its plan has %d of %d approvals, by %s", len(people), q.Needed, strings.Join(people.Names(), ", "))
 	}
 	return uncovered, nil

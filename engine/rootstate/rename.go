@@ -12,7 +12,7 @@ import (
 // pending gave it. So a new name does not hide what a root carries. A root keeps its name in a merge
 // that it has applied under that name.
 //
-// The copies say whom a merge concerns. Approvals must be checked with the stored records.
+// The copies only tell which roots a merge concerns. Approvals must be checked with the stored records.
 func WithNewNames(merges []record.Merge, pending map[string]string, applied func(root, commit string) bool) []record.Merge {
 	merges = slices.Clone(merges)
 	present := Renames{}
@@ -62,8 +62,11 @@ func (r Renames) AddEarlier(m record.Merge) {
 }
 
 func renamed(m record.Merge, name func(string) string) record.Merge {
-	m.Changed, m.Reviewed = renameAll(m.Changed, name), renameAll(m.Reviewed, name)
-	m.Sources, m.ApprovedSources, m.SameCode = renameKeys(m.Sources, name), renameKeys(m.ApprovedSources, name), renameKeys(m.SameCode, name)
+	m.Changed = renameAll(m.Changed, name)
+	m.Reviewed = renameAll(m.Reviewed, name)
+	m.Sources = renameKeys(m.Sources, name)
+	m.ApprovedSources = renameKeys(m.ApprovedSources, name)
+	m.SameCode = renameKeys(m.SameCode, name)
 	m.Readers = renameAll(m.Readers, name)
 	m.Feeds = renameAll(m.Feeds, name)
 	m.Reverts = renameKeys(m.Reverts, name)

@@ -55,10 +55,10 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 		asked := slices.DeleteFunc(slices.Clone(left), func(root string) bool {
 			return !slices.Contains(ask.Roots, root) && !slices.Contains(r.owners(root), ask.Merge)
 		})
-		unknown := slices.ContainsFunc(r.Merges, func(m record.Merge) bool {
+		changedUnknownRoots := slices.ContainsFunc(r.Merges, func(m record.Merge) bool {
 			return m.Commit == ask.Merge && m.Status != string(report.Nothing) && len(m.Changed) == 0 && !e.hasEnded(r, m)
 		})
-		out.Starts = len(asked) > 0 || unknown
+		out.Starts = len(asked) > 0 || changedUnknownRoots
 		if byRoot || !out.Starts {
 			out.Scope = Scope{Roots: asked}
 		}
@@ -70,13 +70,14 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 	}
 	for _, root := range out.Roots {
 		stop := e.Holds.Stopped[root]
+		awaitsApproval := StateOf(stop.Cause) == Waiting && !stop.Cause.Lost()
 		if held := lists.Among(out.Held, stop.Upstream); len(held) > 0 {
 			out.Waits[root] = record.Stop{Cause: record.Dependency, By: held[0]}
-		} else if stop.Cause == record.Dependency && slices.Contains(out.Held, stop.By) { // of a lower order
+		} else if stop.Cause == record.Dependency && slices.Contains(out.Held, stop.By) { // it waits for a root of a lower order
 			out.Waits[root] = stop
 		} else if freeze := e.Holds.Freeze(root); freeze != nil {
 			out.Waits[root] = record.Stop{Cause: record.Frozen, By: freeze.By}
-		} else if stop.Cause == record.After || stop.Cause == record.Reverted || StateOf(stop.Cause) == Waiting && !stop.Cause.Lost() {
+		} else if stop.Cause == record.After || stop.Cause == record.Reverted || awaitsApproval {
 			out.Waits[root] = stop
 		}
 	}
@@ -85,7 +86,8 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 
 // ResumeCorrection is Resume for the unfinished drift correction of some roots. It belongs to no pull request.
 func ResumeCorrection(roots []string, ask Request) Resumption {
-	if ask.Merge != "" || len(ask.Roots) > 0 && len(lists.Among(roots, ask.Roots)) == 0 {
+	asksForOthers := len(ask.Roots) > 0 && len(lists.Among(roots, ask.Roots)) == 0
+	if ask.Merge != "" || asksForOthers {
 		return Resumption{}
 	}
 	return Resumption{Starts: true, Scope: Scope{All: true, Roots: roots}}

@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Cancels reports whether a commit is one of a merge and its exact revert, and a root has run neither.
+// Cancels reports whether a commit is a merge that was reverted exactly, or is that revert, and a root has run
+// neither. The pair then has no effect on the root.
 func (r Range) Cancels(commit, root string) bool {
 	if i := indexOfMerge(r.Merges, commit); i >= 0 && slices.Contains(r.Merges[i].Feeds, root) {
 		m := r.Merges[i]
@@ -29,7 +30,8 @@ func (r Range) Cancels(commit, root string) bool {
 func (r Range) cancelsEdits(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool {
 		reverted := revert.Reverts[root]
-		if reverted == "" || commit != reverted && commit != revert.Commit {
+		inPair := commit == reverted || commit == revert.Commit
+		if reverted == "" || !inPair {
 			return false
 		}
 		from := slices.Index(r.Commits, reverted)
@@ -49,7 +51,7 @@ func (r Range) adopts(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return indexOfIdle(m.Adopted[root], commit) >= 0 })
 }
 
-// Revertible returns those of NotRun that no merge has reverted, and that revert none.
+// Revertible returns the merges of NotRun that are neither reverted nor reverts.
 func (r Range) Revertible(root string, passed record.Idle) []record.Merge {
 	return slices.DeleteFunc(r.NotRun(root, passed), func(m record.Merge) bool {
 		return m.Base == "" || m.Reverts[root] != "" || r.IsReverted(m.Commit, root)
@@ -66,8 +68,8 @@ func (r Range) Cancelled(m record.Merge, root string) bool {
 	return len(changed) > 0 && !slices.ContainsFunc(changed, func(name string) bool { return !r.Cancels(m.Commit, name) })
 }
 
-// Effective is Carried without the merges that cancel. A root that carries no others keeps them, because they are
-// then the only known cause of its changes.
+// Effective is Carried without the reverted merges and their reverts. A root that carries nothing else keeps them,
+// because they are then the only known cause of its changes.
 func (r Range) Effective(roots ...string) []string {
 	carried := r.Carried(roots...)
 	if !r.hasReverts() {

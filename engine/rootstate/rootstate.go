@@ -4,9 +4,14 @@
 //
 // A root here is any member of a change set, so it can also be a command or another kind of step.
 //
+// An environment applies either as a whole, where one stopped root stops all, or by root, where each root advances
+// to a commit on its own. A root carries a merge that may change it and that it has not applied. A merge is idle for
+// a root if it changed the root's code but gave an empty plan, so that the code has not run yet. A stop says why a
+// root did not finish, and a hold keeps it from starting again.
+//
 // Start with Trace, which finds the merges that a root waits for, and Decide, which stops the planned roots
-// that may not start. MayStart checks one step just before it runs. After returns what an apply leaves in
-// the records, and Due says whether another apply is needed.
+// that may not start. MayStart checks one step just before it runs. After records how an apply
+// ended, and Due says whether another apply is needed.
 package rootstate
 
 import (
@@ -65,7 +70,7 @@ func (e Env) Commits() record.Roots {
 	return record.Roots{}
 }
 
-// Base returns the commit that the next apply measures from, or "" if none is recorded.
+// Base returns the commit that the next apply is compared with, or "" if none is recorded.
 func (e Env) Base() string {
 	switch {
 	case e.Applied != nil:
@@ -110,7 +115,10 @@ func (e Env) Tried(commit string, line []string) []string {
 
 // Unfinished returns the last attempt if its outcome has not been recorded, or nil.
 func (e Env) Unfinished(line []string) *record.Attempt {
-	if e.Attempt == nil || e.Attempt.Settled || e.Applied != nil && !older(line, e.Applied.Commit, e.Attempt.Commit) {
+	if e.Attempt == nil || e.Attempt.Settled {
+		return nil
+	}
+	if e.Applied != nil && !older(line, e.Applied.Commit, e.Attempt.Commit) {
 		return nil
 	}
 	return e.Attempt

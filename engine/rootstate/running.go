@@ -23,14 +23,15 @@ func (a Apply) Unended(root string) (steps []record.Running) {
 func (a Apply) lost(root string) (stop record.Stop) {
 	p := a.Plans[root]
 	for _, step := range a.Unended(root) {
-		sameCode, sameApply := p.Source == step.Source, a.Commit == step.Commit
+		sameCode := p.Source == step.Source
+		sameApply := a.Commit == step.Commit
 		switch {
 		case p.Empty && sameCode: // it has finished
 		case p.Hole && sameCode && sameApply && !step.Started: // its upstream has not applied, so it cannot have started
 		case a.mayOverlap(step, p):
 			return record.Stop{Cause: record.Unreachable, By: step.Host, Started: step.Commit}
-		case a.ByHand && sameApply:
-		case p.Once || !sameCode && !step.Repeatable: // a plan of other code cannot show what the step has left
+		case a.ByHand && sameApply: // a user has run this apply again
+		case p.Once || (!sameCode && !step.Repeatable): // a plan of other code cannot show what the step has left
 			stop = record.Stop{Cause: record.Interrupted, Started: step.Commit}
 		}
 	}
@@ -77,10 +78,13 @@ func (e *Env) Track(t Tracked) {
 		if s.Token != t.Token {
 			return s.Machine == t.Machine && slices.ContainsFunc(t.Open, func(open record.Running) bool { return open.Member == s.Member })
 		}
-		return !slices.Contains(t.Unknown, s.Member) && (s.Machine == t.Machine || !slices.Contains(t.Unsure, s.Member))
+		mayRunElsewhere := s.Machine != t.Machine && slices.Contains(t.Unsure, s.Member)
+		return !slices.Contains(t.Unknown, s.Member) && !mayRunElsewhere
 	})
 	for i, s := range e.Holds.Running {
-		e.Holds.Running[i].Started = s.Started || s.Token == t.Token && slices.Contains(t.Unknown, s.Member)
+		if s.Token == t.Token && slices.Contains(t.Unknown, s.Member) {
+			e.Holds.Running[i].Started = true
+		}
 	}
 	e.Holds.Running = append(e.Holds.Running, t.Open...)
 }
@@ -88,18 +92,23 @@ func (e *Env) Track(t Tracked) {
 // recordRunning forgets the steps of the roots that an apply has brought up to date or no longer has, and
 // marks those that have stopped it.
 func (e *Env) recordRunning(a Apply, end End, own func(root string) bool) {
-	left, ran := a.Left(end), end.Record != nil || end.Results != nil
+	left := a.Left(end)
+	ran := end.Record != nil || end.Results != nil
 	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
 		_, planned := a.Plans[s.Member]
 		included := s.Commit == a.Commit || s.Commit == a.Base || slices.Contains(a.Commits, s.Commit) // a newer apply may be running
-		return ran && included && own(s.Member) && left[s.Member].Cause == "" && (planned || end.Record != nil && !slices.Contains(a.Roots, s.Member))
+		finished := own(s.Member) && left[s.Member].Cause == ""
+		removed := end.Record != nil && !slices.Contains(a.Roots, s.Member)
+		return ran && included && finished && (planned || removed)
 	})
 	for i, s := range e.Holds.Running {
-		e.Holds.Running[i].Lost = s.Lost || own(s.Member) && left[s.Member].Cause.Lost()
+		if own(s.Member) && left[s.Member].Cause.Lost() {
+			e.Holds.Running[i].Lost = true
+		}
 	}
 }
 
-// Lost returns the roots that wait for a person to check a step whose end nobody saw.
+// Lost returns the roots that wait for a person to check a step whose result is unknown.
 func (e Env) Lost() (roots []string) {
 	for _, s := range e.Holds.Running {
 		if s.Lost && !slices.Contains(roots, s.Member) {
@@ -109,8 +118,8 @@ func (e Env) Lost() (roots []string) {
 	return roots
 }
 
-// ReleaseLost forgets lost steps, because a person says that they have ended. A request releases no step
-// that nobody has been told about.
+// ReleaseLost forgets the steps with an unknown result, because a user says that they have ended. It keeps those
+// that no apply has reported yet, since the user cannot have checked them.
 func (e *Env) ReleaseLost(s Scope) {
 	e.Holds.Running = e.runningWithout(func(step record.Running) bool {
 		return step.Lost && (s.All || slices.Contains(s.Roots, step.Member))
@@ -138,7 +147,7 @@ func followRunning(steps []record.Running, roots []Identity) []record.Running {
 // LockedAt returns the commit whose approved code may have left a lock on a root's state, or "".
 func (e Env) LockedAt(root string) string {
 	for _, step := range slices.Backward(e.Holds.Running) {
-		if step.Member == root && (step.Started || step.Locks) { // a hole has neither, and may not be approved
+		if step.Member == root && (step.Started || step.Locks) { // a plan that awaits an output has neither, and may be unapproved
 			return step.Commit
 		}
 	}

@@ -14,7 +14,7 @@ type Settings map[string]string
 // SettingsEdit is a member's settings at two commits.
 type SettingsEdit struct{ Before, After Settings }
 
-// Paths returns those whose values differ, sorted.
+// Paths returns the sorted paths of the settings that the edit changed.
 func (e SettingsEdit) Paths() []string {
 	paths := slices.AppendSeq(slices.Collect(maps.Keys(e.Before)), maps.Keys(e.After))
 	paths = slices.DeleteFunc(paths, func(path string) bool { return e.Before[path] == e.After[path] })
@@ -36,7 +36,8 @@ func (e SettingsEdit) RestoredBy(later SettingsEdit) []string {
 	return slices.DeleteFunc(both, func(path string) bool { return e.Before == nil || later.After[path] != e.Before[path] })
 }
 
-// Reaches reports whether another member has a value that the edit gave an existing one, as roots of one rule do.
+// Reaches reports whether another member has one of the values that the edit changed. The roots of one root rule
+// share values in this way.
 func (e SettingsEdit) Reaches(other Settings) bool {
 	shared := func(path string) bool { return e.After[path] != "" && other[path] == e.After[path] }
 	return e.Before != nil && slices.ContainsFunc(e.Paths(), shared)

@@ -3,7 +3,7 @@ package rootstate
 import "github.com/chant-bot/chant/engine/run"
 
 // FailedSoFar returns the roots of a running apply that have failed, were cancelled, or wait for such a root.
-// A root whose plan has moved is planned again, so it has not stopped.
+// A root whose saved plan became stale is planned again, so it has not stopped.
 func FailedSoFar(members []*run.MemberState, upstream map[string][]string) Stops {
 	stops := Stops{}
 	for _, m := range members {

@@ -14,7 +14,7 @@ type Span struct {
 	Records []record.Merge
 	// Idle has, by root, the merges that it has deployed with an empty plan and not run.
 	Idle map[string]record.Idle
-	// Unrecorded are the commits below a pull request's plan whose records are still to be written.
+	// Unrecorded are the commits that a pull request's plan includes, and whose records are still to be written.
 	Unrecorded []record.Merge
 }
 

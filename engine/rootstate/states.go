@@ -30,9 +30,11 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 	}
 	roots := e.States.Roots
 	for _, use := range end.States {
-		s, code := roots[use.Root], cmp.Or(use.RemovedAt, a.Commit)
+		s := roots[use.Root]
+		code := cmp.Or(use.RemovedAt, a.Commit)
 		if slices.Contains(end.Reserved, use.Root) { // it can start at any time
-			use.Started, use.Done = true, false
+			use.Started = true
+			use.Done = false
 		}
 		if own(use.Root) && use.Stateless && use.RemovedAt == "" {
 			e.recordStep(use, a.Commit)
@@ -43,7 +45,8 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 		case use.Done && (use.Read || use.RemovedAt != ""):
 			s = record.State{Lineage: use.Lineage, Resources: use.Resources, Started: code, Destroyed: use.RemovedAt != ""}
 		case use.RemovedAt != "", use.Read && use.Started:
-			s.Started, s.Destroyed = code, false
+			s.Started = code
+			s.Destroyed = false
 		case use.Planned && a.Unfinished != "": // a run that died may have started it
 			s.Started = cmp.Or(s.Started, a.Unfinished)
 		default:

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/lists"
 )
 
-// Path is a way in which steps come to run.
+// Path is the kind of run that starts a step.
 type Path string
 
 // The paths.
@@ -31,7 +31,7 @@ const (
 	Approvals Guard = "approvals" // the approvals that let the run start are still valid
 	Gates     Guard = "gates"     // the gates in front of the step are open, and its owners and policies allow it
 	Wanted    Guard = "wanted"    // no change of the step has been cancelled, or undone on the branch
-	Rules     Guard = "rules"     // the rules at the branch's tip are met too
+	Rules     Guard = "rules"     // the approval requirements at the branch's tip are met too
 )
 
 // Effect is what a refusal does to a run.
@@ -44,22 +44,22 @@ const (
 	Fail                   // the step fails
 )
 
-type rule struct {
+type requirement struct {
 	guard  Guard
 	effect Effect
 }
 
-// rulesOf returns the guards of a path, in the order in which they are checked. A manual run can deploy
+// requirementsOf returns the guards of a path, in the order in which they are checked. A manual run can deploy
 // any commit and records no attempt. A pull request's environment has states of its own, so no freeze
 // concerns it.
-func rulesOf(path Path) []rule {
+func requirementsOf(path Path) []requirement {
 	switch path {
 	case Manual:
-		return []rule{{Approvals, Halt}, {Gates, Hold}, {Freezes, Fail}}
+		return []requirement{{Approvals, Halt}, {Gates, Hold}, {Freezes, Fail}}
 	case PullEnv:
-		return []rule{{Gates, Fail}}
+		return []requirement{{Gates, Fail}}
 	default:
-		return []rule{{Green, Halt}, {Attempt, Halt}, {Freezes, Halt}, {Approvals, Halt}, {Wanted, Hold}, {Gates, Hold}, {Rules, Halt}}
+		return []requirement{{Green, Halt}, {Attempt, Halt}, {Freezes, Halt}, {Approvals, Halt}, {Wanted, Hold}, {Gates, Hold}, {Rules, Halt}}
 	}
 }
 
@@ -98,7 +98,7 @@ type Refusal struct {
 // MayStart decides whether a step may start. It returns the refusal of the first guard that does not pass,
 // so a caller can leave a costly check until that guard is the one that refuses.
 func (e Env) MayStart(s Step) Refusal {
-	for _, r := range rulesOf(s.Path) {
+	for _, r := range requirementsOf(s.Path) {
 		if c := e.check(r.guard, s); !c.passed {
 			if r.guard == Wanted && !s.ByRoot {
 				r.effect = Halt
@@ -139,7 +139,7 @@ func (e Env) checkAttempt(s Step) Check {
 }
 
 func (e Env) checkFreezes(s Step) Check {
-	if lost := lists.Among(e.Lost(), s.Roots); s.Path == Manual && len(lost) > 0 { // the other paths have decided that
+	if lost := lists.Among(e.Lost(), s.Roots); s.Path == Manual && len(lost) > 0 { // the other paths check this in Decide
 		return Checked(fmt.Sprintf("an earlier apply of %s has an unknown outcome; check that it has ended and what it has created, then comment `chant apply %s %[1]s` or run the apply again", lost[0], e.Name))
 	}
 	i := slices.IndexFunc(s.Roots, func(root string) bool { return e.Root(root).Freeze != nil })
@@ -148,7 +148,7 @@ func (e Env) checkFreezes(s Step) Check {
 	}
 	root := s.Roots[i]
 	freeze := e.Root(root).Freeze
-	if s.Path == Manual { // nothing resumes it
+	if s.Path == Manual { // a manual run does not resume by itself
 		return Checked(fmt.Sprintf("%s is frozen by %s (%q); run this again after `chant unfreeze %s %s`", root, freeze.By, freeze.Reason, e.Name, root))
 	}
 	return Checked(root + " was frozen by " + freeze.By)

@@ -1,7 +1,6 @@
 package rootstate
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/lists"
@@ -47,18 +46,4 @@ func Deployed(line, applied, started []string) record.StepRuns {
 		}
 	}
 	return runs
-}
-
-// StepRuns returns States.Steps with the last start of each stopped member, which is all that earlier releases stored.
-func (e Env) StepRuns() map[string]record.StepRuns {
-	all := map[string]record.StepRuns{}
-	maps.Copy(all, e.States.Steps)
-	for member, stop := range e.Holds.Stopped {
-		if stop.Started != "" {
-			runs := all[member]
-			runs.Started = append(slices.Clone(runs.Started), stop.Started)
-			all[member] = runs
-		}
-	}
-	return all
 }
