@@ -61,8 +61,8 @@ type Target struct {
 	// Ready is called just before the apply's process starts, which may be long after Apply was called. If it fails,
 	// nothing starts and Apply returns its error. It may be nil.
 	Ready func() error `json:"-"`
-	// Keeper is told if the backend rejects the new state. It may be nil.
-	Keeper Keeper `json:"-"`
+	// UnpushedStates is told if the backend rejects the new state. It may be nil.
+	UnpushedStates UnpushedStates `json:"-"`
 	// PlanOnly says that the plan will not be applied, so its files need not be saved.
 	PlanOnly bool `json:"-"`
 	// DifferingVars names the variables whose TF_VAR_ value in the apply credentials is
@@ -260,7 +260,7 @@ type Applier interface {
 	// Recover returns the outcome of an apply that an earlier process started. found is false if none was started in
 	// the run directory. If that directory is missing, the outcome is Unknown.
 	Recover(ctx context.Context, p Planned) (out Outcome, found bool, err error)
-	// Keeps reports whether this machine has the KeptState with an ID. If so, the driver does not plan its root until
+	// Keeps reports whether this machine has the UnpushedState with an ID. If so, the driver does not plan its root until
 	// the backend has that state.
 	Keeps(id string) (bool, error)
 }

@@ -154,7 +154,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := &known{}
-	again.RunDir, again.Keeper = shortDir(t), all
+	again.RunDir, again.UnpushedStates = shortDir(t), all
 	_, err := d.Plan(t.Context(), again, nil)
 	kept := filesIn(t, d.opener.Store().StatesDir())
 	if len(kept) != 1 || err == nil || !strings.Contains(err.Error(), kept[0]) || len(all.kept) != 1 {

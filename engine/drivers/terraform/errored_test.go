@@ -64,7 +64,7 @@ type known struct {
 	fails        error
 }
 
-func (k *known) Keep(_ context.Context, s engine.KeptState) error {
+func (k *known) Keep(_ context.Context, s engine.UnpushedState) error {
 	if !slices.Contains(k.kept, s.ID) {
 		k.kept = append(k.kept, s.ID)
 	}
@@ -97,7 +97,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			})
 			s.target.Root.BackendConfig = map[string]string{"address": server.URL}
 			all := &known{}
-			s.target.Keeper = all
+			s.target.UnpushedStates = all
 			d := s.driver()
 			p := s.plan(d)
 			backend.set(true, nil)
@@ -181,7 +181,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, map[string]string{"roots/net/main.tf": "terraform {\n  backend \"local\" {}\n}\n"})
-			s.target.Vars, s.target.Keeper = nil, &tt.all
+			s.target.Vars, s.target.UnpushedStates = nil, &tt.all
 			d := s.driver()
 			if _, err := d.opener.Store().Save(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
 				t.Fatal(err)
@@ -229,7 +229,7 @@ func TestAKeptStateIsOfOneRoot(t *testing.T) {
 			const code = "terraform {\n  backend \"local\" {}\n}\n"
 			s := newSite(t, map[string]string{"roots/net/main.tf": code, "billing/roots/net/main.tf": code})
 			all := &known{}
-			s.target.Vars, s.target.Keeper = nil, all
+			s.target.Vars, s.target.UnpushedStates = nil, all
 			place := "local:" + s.target.Root.BackendConfig["path"]
 			if _, err := s.driver().opener.Store().Save(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
 				t.Fatal(err)
@@ -266,7 +266,7 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 			all, d := &known{}, s.driver()
-			s.target.Keeper = all
+			s.target.UnpushedStates = all
 			s.write(s.target.RunDir, map[string]string{unpushed.ApplyDirFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
 			s.write(s.checkout, tt.errored)
 			s.write(d.opener.Host.Config.StateDir, map[string]string{tt.way: "in the way"})
@@ -292,7 +292,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	s.target.Root.BackendConfig = map[string]string{"address": server.URL}
 	s.target.Vars = map[string]digest.Value{"net": digest.StringOf("x"), "names": s.decode(`["a"]`)}
 	all := &known{}
-	s.target.Keeper = all
+	s.target.UnpushedStates = all
 	d := s.driver()
 	p := s.plan(d)
 	backend.set(true, nil)

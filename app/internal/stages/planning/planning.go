@@ -84,12 +84,12 @@ type PlanInput struct {
 	findings *selecting.Findings
 	rules    *rules
 
-	trees      *worktrees
-	keeper     engine.Keeper
-	compareKey []byte
-	kinds      kinds.Registry
-	instance   *Instance
-	workers    Workers // see Shared
+	trees          *worktrees
+	unpushedStates engine.UnpushedStates
+	compareKey     []byte
+	kinds          kinds.Registry
+	instance       *Instance
+	workers        Workers // see Shared
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 

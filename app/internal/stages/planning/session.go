@@ -164,7 +164,7 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if s.CompareKey != nil {
 		o.in.compareKey = s.CompareKey(s.in.Site.Repo)
 	}
-	o.in.keeper = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
+	o.in.unpushedStates = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).UnpushedStates(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
 	}

@@ -38,8 +38,8 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
 	st := &stage.Stage{Now: time.Now}
 	in := planning.PlanInput{Site: site, Checkout: &repository.Checkout{Commit: strings.Repeat("c", 40)}, Env: project.Env{Name: "prod"}}
-	marks := guards.StateLocksOf(st, site, "", "prod").Keeper(in.Checkout.Commit)
-	state := engine.KeptState{ID: "0123456789ab", Member: "net", File: "/locks/kept/one"}
+	marks := guards.StateLocksOf(st, site, "", "prod").UnpushedStates(in.Checkout.Commit)
+	state := engine.UnpushedState{ID: "0123456789ab", Member: "net", File: "/locks/kept/one"}
 	for range 2 { // locking is idempotent
 		if err := marks.Keep(ctx, state); err != nil {
 			t.Fatal(err)

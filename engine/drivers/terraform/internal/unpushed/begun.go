@@ -117,7 +117,7 @@ func (g Guard) saveAbandonedRun(ctx context.Context, note, place string) error {
 		}
 		state, ran, err := readErrored(b.RunDir)
 		if err == nil && !state.IsAbsent() {
-			_, err = g.Store.Save(g.TF.Target, ran.State, ran.idFor(g.TF.Target.Keeper), state)
+			_, err = g.Store.Save(g.TF.Target, ran.State, ran.idFor(g.TF.Target.UnpushedStates), state)
 		}
 		if err != nil {
 			err = g.unsavedError(ctx, ran, err)
@@ -135,15 +135,15 @@ func (g Guard) saveAbandonedRun(ctx context.Context, note, place string) error {
 // unsavedError returns the error for a state that was left but cannot be saved. It returns nil once a user has
 // dismissed the state.
 func (g Guard) unsavedError(ctx context.Context, ran applySite, why error) error {
-	if g.TF.Target.Keeper == nil || ran.ID == "" {
+	if g.TF.Target.UnpushedStates == nil || ran.ID == "" {
 		return why
 	}
-	void, err := g.TF.Target.Keeper.Void(ctx, ran.ID)
+	void, err := g.TF.Target.UnpushedStates.Void(ctx, ran.ID)
 	if err == nil && void {
 		return nil
 	}
 	if err == nil {
-		err = g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: ran.ID, Member: g.TF.Target.Member, File: ran.file()})
+		err = g.TF.Target.UnpushedStates.Keep(ctx, engine.UnpushedState{ID: ran.ID, Member: g.TF.Target.Member, File: ran.file()})
 	}
 	told := fmt.Sprintf("root %s is not planned: an apply created resources that are missing from its state, and the local file %s that lists them can't be saved", g.TF.Target.Root.Name, ran.file())
 	told = report.WithAdvice(told, "Import the missing resources into the current state, and then "+unlockWith(ran.ID)+".")

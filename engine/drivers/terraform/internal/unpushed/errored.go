@@ -34,10 +34,10 @@ type applySite struct {
 // file returns where Terraform leaves a state that it cannot store.
 func (r applySite) file() string { return filepath.Join(r.Worktree, r.Dir, layout.ErroredFile) }
 
-// idFor returns the ID of the state, or "" if there is no keeper to tell other machines.
-func (r applySite) idFor(keeper engine.Keeper) string {
+// idFor returns the ID of the state, or "" if there is no unpushedStates to tell other machines.
+func (r applySite) idFor(unpushedStates engine.UnpushedStates) string {
 	switch {
-	case keeper == nil:
+	case unpushedStates == nil:
 		return ""
 	case r.ID == "": // the file has no ID, or could not be read
 		return newID()
@@ -141,7 +141,7 @@ func (s Store) SaveErrored(ctx context.Context, t engine.Target, printed bool, o
 	if nothingLeft || s.Dir == "" {
 		return
 	}
-	kept := engine.KeptState{ID: ran.idFor(t.Keeper), Member: t.Member, File: ran.file()}
+	kept := engine.UnpushedState{ID: ran.idFor(t.UnpushedStates), Member: t.Member, File: ran.file()}
 	var path string
 	if err == nil {
 		path, err = s.Save(t, ran.State, kept.ID, state)
@@ -151,16 +151,16 @@ func (s Store) SaveErrored(ctx context.Context, t engine.Target, printed bool, o
 		out.Error = report.WithAdvice(out.Error, s.Advice(t.Member, path))
 	} else {
 		advice := "The resources it created are missing from its state, and the unpushed state can't be saved. Import them into the current state"
-		if t.Keeper != nil {
+		if t.UnpushedStates != nil {
 			advice += ". The root is locked until you then " + unlockWith(kept.ID)
 		}
 		out.Error = report.WithAdvice(out.Error, advice+".")
 		out.Fault = errors.Join(out.Fault, err)
 	}
-	if t.Keeper == nil {
+	if t.UnpushedStates == nil {
 		return
 	}
-	if err := t.Keeper.Keep(context.WithoutCancel(ctx), kept); err != nil {
+	if err := t.UnpushedStates.Keep(context.WithoutCancel(ctx), kept); err != nil {
 		out.Error = report.WithAdvice(out.Error, notLocked)
 		out.Fault = errors.Join(out.Fault, err)
 	}

@@ -29,9 +29,9 @@ type Guard struct {
 // location.
 func (g Guard) checkSaved(ctx context.Context, path string, belongs bool) error {
 	id := idOf(path)
-	known := id != "" && g.TF.Target.Keeper != nil
+	known := id != "" && g.TF.Target.UnpushedStates != nil
 	if known {
-		void, err := g.TF.Target.Keeper.Void(ctx, id)
+		void, err := g.TF.Target.UnpushedStates.Void(ctx, id)
 		if err != nil {
 			return fmt.Errorf("checking the lock for an unpushed state of root %s: %w", g.TF.Target.Root.Name, err)
 		}
@@ -47,7 +47,7 @@ func (g Guard) checkSaved(ctx context.Context, path string, belongs bool) error 
 		return g.notPushed(ctx, path, known, hidden)
 	}
 	if known {
-		if err := g.TF.Target.Keeper.Stored(ctx, id); err != nil {
+		if err := g.TF.Target.UnpushedStates.Stored(ctx, id); err != nil {
 			return fmt.Errorf("recording that the state of root %s was pushed: %w", g.TF.Target.Root.Name, err)
 		}
 	}
@@ -87,7 +87,7 @@ func (g Guard) notPushed(ctx context.Context, path string, known, hidden bool) e
 	case hidden:
 		advice += " chant can't read the file (it may be encrypted), so remove it after you push it."
 	}
-	if known && g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: idOf(path), Member: g.TF.Target.Member, File: path}) != nil {
+	if known && g.TF.Target.UnpushedStates.Keep(ctx, engine.UnpushedState{ID: idOf(path), Member: g.TF.Target.Member, File: path}) != nil {
 		advice += " " + notLocked
 	}
 	why := fmt.Sprintf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again", g.TF.Target.Root.Name, path)
