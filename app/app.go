@@ -254,7 +254,7 @@ func (s *service) wireJobs(where *sites, kept *storage.Facts, st *stage.Stage, n
 	to := s.config.Notifications
 	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
 	loop := &reconciling.Reconciler{Cache: &reconciling.Cache{}, Host: hosting.Host{
-		Stage: st, Store: kept, Poster: &hosting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
+		Stage: st, Store: kept, Facts: kept, Poster: &hosting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Authors: &hosting.AuthorCache{}, Names: &hosting.NameCache{},
 	}}
 	for _, f := range s.config.Forges() {

@@ -1,7 +1,5 @@
--- What forges sent. The row is small and changes once, when its outcome is
--- known; header and body never change and live apart, so that recording an
--- outcome does not write a body again.
--- Times in every table are Unix milliseconds; 0 means not yet.
+-- Webhook deliveries. Headers and bodies have their own table, so that storing an outcome does not rewrite them. Times
+-- in every table are Unix milliseconds, and 0 means not yet.
 
 -- +goose Up
 CREATE TABLE deliveries (

@@ -1,4 +1,4 @@
--- Repositories by their forge's id, and what settle works on in them.
+-- Repositories by their ID on the forge, and what the server reconciles in them.
 
 -- +goose Up
 CREATE TABLE repos (
@@ -14,8 +14,8 @@ CREATE TABLE repos (
     updated_at BIGINT NOT NULL
 );
 
--- A subject is a pull request or a branch. generation rises with every fact
--- about it; settled_generation is the newest one a settle has seen whole.
+-- A subject is a pull request or a branch. generation counts its changes, and settled_generation is the newest one
+-- that has been reconciled.
 CREATE TABLE subjects (
     repo_key TEXT NOT NULL,
     kind TEXT NOT NULL,

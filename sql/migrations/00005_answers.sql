@@ -1,5 +1,5 @@
--- What was said to people and why: the last post on each target, the one
--- outcome of each comment, the audit trail, and settings made at run time.
+-- The last post on each note or status, the outcome of each comment, the audit trail, and settings that are created at
+-- run time.
 
 -- +goose Up
 CREATE TABLE posts (

@@ -1,5 +1,4 @@
--- A delivery whose repository could not be looked at waits for it, out of the
--- way of the others. Few do at a time.
+-- Finds the few deliveries that wait because their repository could not be read.
 
 -- +goose Up
 CREATE INDEX deliveries_waiting ON deliveries (instance, repo_id, id) WHERE state = 'waiting';

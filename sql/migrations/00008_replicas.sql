@@ -1,6 +1,5 @@
--- Who shares this database: each process of a PostgreSQL database says again and
--- again that it lives, by the database's clock, and which job locks it holds.
--- SQLite has one process, whose locks are in its memory.
+-- The heartbeat and the locks of each process that shares a PostgreSQL database. SQLite has one process, whose locks
+-- are in memory.
 
 -- +goose Up
 CREATE TABLE replicas (

@@ -1,5 +1,4 @@
--- What is old is found without reading everything, and so are the plans of one
--- pull request.
+-- Indexes for deleting old rows, and for finding the plans of one pull request.
 
 -- +goose Up
 CREATE INDEX plans_pull ON plans (repo_key, number, head);

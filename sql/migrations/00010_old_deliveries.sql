@@ -1,4 +1,4 @@
--- What is forgotten is found by when it was received.
+-- An index for deleting old deliveries.
 
 -- +goose Up
 CREATE INDEX deliveries_received ON deliveries (received_at);

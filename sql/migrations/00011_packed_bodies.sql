@@ -1,5 +1,4 @@
--- Bodies are compressed from now on: they are JSON full of addresses, and what is
--- not written need not reach the disk before the forge gets its answer.
+-- Marks a compressed body. Bodies compress well, and the forge waits until they are on the disk.
 
 -- +goose Up
 ALTER TABLE delivery_contents ADD COLUMN packed BOOLEAN NOT NULL DEFAULT FALSE;

@@ -1,5 +1,4 @@
--- Runs that went on elsewhere, as they were reported from there. They are shown
--- and decide nothing.
+-- The reports of runs on other machines. They are only displayed.
 
 -- +goose Up
 CREATE TABLE reports (

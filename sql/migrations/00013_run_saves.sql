@@ -1,5 +1,5 @@
--- How often a run was saved: whoever saves it says after which save, so that a server
--- that stood still does not write over what another carried on.
+-- How often a run was saved. A save names the count that it expects, so that a stalled server cannot overwrite a run
+-- that another has resumed.
 
 -- +goose Up
 ALTER TABLE runs ADD COLUMN saves BIGINT NOT NULL DEFAULT 0;

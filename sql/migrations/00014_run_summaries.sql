@@ -1,5 +1,4 @@
--- What lists show of a run, in the words of whoever runs it: so that a list needs no
--- state. '' for a run of an earlier version.
+-- What lists show of a run, so that they need not read its state. It is '' for a run of an earlier release.
 
 -- +goose Up
 ALTER TABLE runs ADD COLUMN summary TEXT NOT NULL DEFAULT '';

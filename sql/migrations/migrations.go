@@ -1,6 +1,5 @@
-// Package migrations holds the schema as numbered SQL, written once in
-// PostgreSQL's dialect so that sqlc reads it, and says how SQLite spells the
-// one thing it spells differently. It runs nothing.
+// Package migrations holds the database schema as numbered SQL files. They are in PostgreSQL's dialect, which sqlc
+// reads, and are translated for SQLite.
 package migrations
 
 import (
@@ -12,15 +11,15 @@ import (
 //go:embed *.sql
 var files embed.FS
 
-// QueueVersion is the number of the migration that brings in the job queue's
-// own tables, which come with the queue's library and not from a file here.
+// QueueVersion is the number of the migration that creates the job queue's tables. The River library provides it, so
+// it has no file here.
 const QueueVersion = 1
 
 // Postgres is the schema for PostgreSQL.
 func Postgres() fs.FS { return files }
 
-// SQLite is the schema for SQLite. Only INTEGER PRIMARY KEY is the row id
-// there; any other spelling is a second index.
+// SQLite returns the schema for SQLite. It rewrites primary keys to INTEGER PRIMARY KEY, because any other spelling
+// would need a second index.
 func SQLite() fs.FS { return sqliteFS{files} }
 
 type sqliteFS struct{ fs.ReadDirFS }

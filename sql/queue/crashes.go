@@ -10,7 +10,8 @@ import (
 	"github.com/riverqueue/river/rivertype"
 )
 
-// Suspect is the number of crashes after which a job counts further ones only while it is on trial.
+// Suspect is the number of crashes after which a job is suspected of causing them. From then on, a crash counts only
+// while the job is OnTrial.
 const Suspect = 2
 
 // Crashes is what a job's metadata says about the processes that died while it ran.

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// takeLock takes a lock that nobody has, or that this process gave up and could
-// not say so, while this process counts as living.
+// takeLock takes a lock that is free, or that this process has failed to release earlier. It does nothing if this
+// process counts as dead.
 const takeLock = `INSERT INTO job_locks (name, replica_id)
 	SELECT $2, $3 FROM replicas r WHERE r.id = $3 AND ` + living + `
 	ON CONFLICT (name) DO UPDATE SET replica_id = excluded.replica_id WHERE job_locks.replica_id = excluded.replica_id`
@@ -16,9 +16,8 @@ const isAlive = `SELECT EXISTS (SELECT 1 FROM replicas r WHERE r.id = $2 AND ` +
 
 const giveLock = `DELETE FROM job_locks WHERE name = $1 AND replica_id = $2`
 
-// TryLock takes a key unless a job holds it, here or in another replica: then ok is
-// false and err nil. It keeps two jobs of one key apart. The second does not wait in
-// its place, which others need: it is put off.
+// TryLock takes a lock that all replicas share. It does not wait, because that would occupy a worker: if the lock is
+// held, ok is false and err is nil.
 func (r *Replica) TryLock(ctx context.Context, key ...string) (unlock func(), ok bool, err error) {
 	name := strings.Join(key, " ")
 	if !r.take(name) {
@@ -33,7 +32,7 @@ func (r *Replica) TryLock(ctx context.Context, key ...string) (unlock func(), ok
 		rows, err = done.RowsAffected()
 	}
 	if err != nil {
-		r.owe(name) // it may have been taken
+		r.owe(name) // the statement may have taken it despite the error
 		return nil, false, fmt.Errorf("taking the lock %q: %w", name, err)
 	}
 	if rows == 0 {
@@ -43,7 +42,7 @@ func (r *Replica) TryLock(ctx context.Context, key ...string) (unlock func(), ok
 	return func() { r.unlock(context.WithoutCancel(ctx), name) }, true, nil
 }
 
-// alive is ErrSilent when others take this process for dead.
+// alive returns ErrSilent if other replicas may consider this process dead.
 func (r *Replica) alive(ctx context.Context) error {
 	var alive bool
 	if err := r.db.Write.QueryRowContext(ctx, isAlive, deadAfter.Milliseconds(), r.id).Scan(&alive); err != nil {
@@ -55,7 +54,7 @@ func (r *Replica) alive(ctx context.Context) error {
 	return nil
 }
 
-// unlock gives a lock back. Nobody who holds one waits for more than a moment.
+// unlock releases a lock. It waits only briefly for the database, and leaves a failed release to pay.
 func (r *Replica) unlock(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, beatTime)
 	defer cancel()
@@ -70,7 +69,7 @@ func (r *Replica) unlock(ctx context.Context, name string) {
 	delete(r.owed, name)
 }
 
-// pay gives back what could not be when it was due.
+// pay retries the releases of locks that have failed.
 func (r *Replica) pay(ctx context.Context) {
 	r.mu.Lock()
 	var names []string
@@ -92,7 +91,7 @@ func (r *Replica) pay(ctx context.Context) {
 	}
 }
 
-// take takes a name in this process.
+// take locks a name within this process.
 func (r *Replica) take(name string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,18 +10,17 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Jobs that have not ended, as SQLite keeps them.
+// Selects the unfinished jobs of an SQLite database.
 const unendedJobs = `SELECT kind, queue, json(args), priority, max_attempts, unique_key, unique_states,
 	id, CAST(round(unixepoch(created_at, 'subsec') * 1000) AS INTEGER) FROM river_job
 	WHERE state IN ('available', 'pending', 'retryable', 'running', 'scheduled') ORDER BY id`
 
-// One of them, to run now. What makes it unique is counted alike in both.
-// Cancel requests refer to its ID and creation time.
+// Inserts such a job into PostgreSQL, due now. It keeps its unique key, and its ID and creation time, which cancel
+// requests refer to.
 const insertJob = `INSERT INTO river_job (kind, queue, args, priority, max_attempts, unique_key, unique_states, state, id, created_at)
 	VALUES ($1, $2, $3, $4, $5, $6, $7::int::bit(8), 'available', $8, $9)`
 
-// Move returns what store.Move adds to its transaction: the jobs that have not
-// ended, in from, an SQLite database.
+// Move returns the step of store.Move that copies the unfinished jobs of an SQLite database.
 func Move(from *store.DB) func(context.Context, pgx.Tx) (store.Table, error) {
 	return func(ctx context.Context, target pgx.Tx) (store.Table, error) {
 		jobs := store.Table{Name: "jobs"}
@@ -29,7 +28,7 @@ func Move(from *store.DB) func(context.Context, pgx.Tx) (store.Table, error) {
 		if err != nil {
 			return jobs, fmt.Errorf("reading the jobs: %w", err)
 		}
-		defer func() { _ = rows.Close() }() // rows.Err tells
+		defer func() { _ = rows.Close() }() // rows.Err has its error
 		for ; rows.Next(); jobs.Rows++ {
 			var kind, name, args string
 			var priority, attempts int

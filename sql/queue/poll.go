@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A job that waits in a queue.
+// Finds a job that waits in a queue.
 const anyWaiting = `SELECT 1 FROM river_job WHERE state = 'available' AND queue = $1 LIMIT 1`
 
 // recheckDelay is how soon a queue is read again while it has a job that could not be taken,
@@ -36,8 +36,8 @@ func newPollDriver(d *store.DB, queues []string) *pollDriver {
 	return &pollDriver{Driver: riversqlite.New(d.Write), db: d, queues: queues, recheck: make(chan string, len(queues))}
 }
 
-// SupportsListenNotify implements riverdriver.Driver: no row is written for each
-// job to tell of it.
+// SupportsListenNotify implements riverdriver.Driver. Claiming support keeps River from writing a notification row for
+// each job.
 func (*pollDriver) SupportsListenNotify() bool { return false }
 
 // GetListener implements riverdriver.Driver.

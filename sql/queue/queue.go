@@ -1,7 +1,5 @@
-// Package queue sets the job queue up on our database: its driver, how often it
-// looks for work, and how work that a killed process left behind is taken up
-// again. The queue only wakes us; what is to be done stands in the stores. Job
-// kinds and workers live elsewhere.
+// Package queue configures the River job queue on chant's database: its driver, its polling, locks between replicas,
+// and the recovery of jobs after a crash. The kinds of job and their workers are in package jobs.
 package queue
 
 import (
@@ -20,9 +18,9 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A commit of this process wakes the queue (wakes), and PostgreSQL tells of those
-// of others. A poll finds the rest: postponed jobs, and with SQLite the jobs that a
-// command adds. Each poll costs an idle server CPU time.
+// A commit in this process wakes the queue at once, and PostgreSQL notifies it of other processes' commits. Polling
+// finds the rest: postponed jobs and, with SQLite, jobs that a command has added. Each poll costs an idle server CPU
+// time.
 const (
 	fetchCooldown  = 5 * time.Millisecond
 	pollInterval   = time.Second
@@ -35,8 +33,7 @@ func Config(log *slog.Logger) *river.Config {
 	return &river.Config{Logger: slog.New(warnings{log.Handler()}), FetchCooldown: fetchCooldown}
 }
 
-// warnings keeps the queue's own chatter out of the log: what jobs do is logged
-// by those who work them.
+// warnings drops River's log lines below the level of a warning. The workers log what jobs do.
 type warnings struct{ slog.Handler }
 
 // Enabled implements slog.Handler.
@@ -44,8 +41,8 @@ func (w warnings) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn && w.Handler.Enabled(ctx, level)
 }
 
-// New is a client of the queue in a replica's database. Its jobs are inserted
-// with InsertTx beside the facts they follow from.
+// New returns a client of the queue in a replica's database. Insert jobs with InsertTx, in the transaction that stores
+// their cause.
 func New(r *Replica, config *river.Config) (*river.Client[*sql.Tx], error) {
 	var client *river.Client[*sql.Tx]
 	var err error
@@ -64,19 +61,17 @@ func New(r *Replica, config *river.Config) (*river.Client[*sql.Tx], error) {
 	return client, nil
 }
 
-// A job this process finds running was running in a process that is gone: one
-// process owns an SQLite database. With attempts left it runs again now;
-// without, it is discarded, so that a new job of its kind is not taken for a
-// duplicate of it. Values are spelled as the queue's SQLite driver does.
+// Only one process uses an SQLite database, so a job that is marked as running at startup was interrupted. It runs
+// again if it has attempts left. Otherwise it is discarded, so that a new job does not count as its duplicate. The
+// values have the formats of River's SQLite driver.
 const resumeJobs = `UPDATE river_job SET
 	state = CASE WHEN attempt < max_attempts THEN 'available' ELSE 'discarded' END,
 	scheduled_at = datetime('now', 'subsec'),
 	finalized_at = CASE WHEN attempt < max_attempts THEN NULL ELSE datetime('now', 'subsec') END
 WHERE state = 'running'`
 
-// resume takes up the jobs a killed process left running in an SQLite database,
-// and the leadership it held; the queue itself waits an hour. It returns the
-// number of jobs.
+// resume requeues the jobs that a killed process left running in an SQLite database, and frees its leadership. River
+// itself would wait an hour. It returns the number of jobs.
 func resume(ctx context.Context, d *store.DB, id string) (int64, error) {
 	var jobs int64
 	err := d.InTx(ctx, func(tx *sql.Tx) error {
@@ -102,18 +97,15 @@ func resume(ctx context.Context, d *store.DB, id string) (int64, error) {
 	return jobs, nil
 }
 
-// One job of a kind that waits in a queue. Where transactions run side by side it
-// is kept from being taken until this one commits; one that is being taken does
-// not count.
+// Finds a waiting job of one kind. In PostgreSQL it locks the job, so that it cannot start before this transaction
+// commits, and skips one that is just starting.
 const (
 	waiting       = `SELECT 1 FROM river_job WHERE state = 'available' AND queue = $1 AND kind = $2 LIMIT 1`
 	waitingShared = waiting + ` FOR SHARE SKIP LOCKED`
 )
 
-// Wake returns a function that queues args in queue name within a transaction,
-// unless such a job waits there already: a job that has not started sees
-// whatever this transaction commits. One that has started is no reason to leave
-// it out, which the queue's own unique jobs cannot tell.
+// Wake returns a function that queues a job within a transaction, unless an equal one has yet to start, and so will
+// see what the transaction commits. River's unique jobs would not do, because they also count one that has started.
 func Wake(d *store.DB, client *river.Client[*sql.Tx], name string, args river.JobArgs) store.Wake {
 	job := []river.InsertManyParams{{Args: args, InsertOpts: &river.InsertOpts{Queue: name}}}
 	query := waiting
@@ -134,13 +126,13 @@ func Wake(d *store.DB, client *river.Client[*sql.Tx], name string, args river.Jo
 	}
 }
 
-// Depth is how many jobs of a kind are in a state and not over.
+// Depth is the number of unfinished jobs of one kind and state.
 type Depth struct {
 	Kind, State string
 	Jobs        int64
 }
 
-// PostgreSQL has a type of its own for states.
+// The cast is for PostgreSQL, where a state is an enum.
 const depths = `SELECT kind, CAST(state AS TEXT), count(*) FROM river_job
 WHERE state IN ('available', 'pending', 'retryable', 'running', 'scheduled')
 GROUP BY kind, state ORDER BY kind, state`

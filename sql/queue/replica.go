@@ -19,28 +19,26 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A replica says every beatEvery that it lives. One that was silent for deadAfter, by
-// the clock of the database, counts as dead: others take up its jobs and locks.
-// So it must know before: silentAfter its last word it ends its own work, which
-// has the rest of the time to end in.
+// A replica writes a heartbeat every beatEvery. After deadAfter without one, by the database's clock, other replicas
+// take over its jobs and locks. So it cancels its own work earlier, after silentAfter, which leaves that work time to
+// stop.
 const (
 	beatEvery   = 3 * time.Second
-	beatTime    = 5 * time.Second // one may take
+	beatTime    = 5 * time.Second // the timeout of one heartbeat
 	silentAfter = 15 * time.Second
 	deadAfter   = 30 * time.Second
 	// forgottenAfter is how long a dead replica is still listed.
 	forgottenAfter = time.Hour
-	// endedAfter is how long the queue may take to store that a job ended. It gives
-	// up sooner when the database is gone; the job runs again then.
+	// endedAfter is how long River may take to store that a job has ended. If the database is unreachable, it gives up
+	// sooner, and the job runs again.
 	endedAfter = time.Minute
 )
 
-// ErrSilent ends the work of a process that could not reach its database for so
-// long that others may take it for dead.
+// ErrSilent cancels the jobs of a process that has missed so many heartbeats that others may take them over.
 var ErrSilent = errors.New("the database was unreachable for so long that other replicas may have taken over this work")
 
-// Replica is this process among those that share a PostgreSQL database. Alone on
-// an SQLite database its locks are in memory.
+// Replica is this process, among those that share a PostgreSQL database. With SQLite it is the only one, and its locks
+// are in memory.
 type Replica struct {
 	db      *store.DB
 	log     *slog.Logger
@@ -50,17 +48,16 @@ type Replica struct {
 
 	mu     sync.Mutex
 	held   map[string]bool // locks, by name
-	owed   map[string]bool // given up here, and perhaps still in the database
+	owed   map[string]bool // released here, but perhaps still held in the database
 	jobs   map[int64]time.Time
-	silent chan struct{} // closed when others may take this process for dead
+	silent chan struct{} // closed when other replicas may consider this one dead
 
 	stop    context.CancelFunc
 	stopped chan struct{}
 }
 
-// NewReplica is this process in a database. Jobs of a lasting kind are not ended
-// when the database is silent: what else may do their work is told by something
-// better than the database.
+// NewReplica returns this process's Replica. Jobs of the lasting kinds keep running when heartbeats fail, because
+// something other than the database keeps them from running twice.
 func NewReplica(d *store.DB, log *slog.Logger, lasting ...string) (*Replica, error) {
 	host, err := os.Hostname()
 	if err != nil {
@@ -78,9 +75,8 @@ func NewReplica(d *store.DB, log *slog.Logger, lasting ...string) (*Replica, err
 	return r, nil
 }
 
-// Start takes up jobs that dead processes left running, and says from then on
-// that this one lives. Call it once, before the queue's client starts. It returns
-// the number of jobs taken up.
+// Start requeues the jobs of dead processes, returns their number, and starts the heartbeat. Call it once, before the
+// queue's client starts.
 func (r *Replica) Start(ctx context.Context) (int64, error) {
 	if r.db.Postgres == nil {
 		close(r.stopped)
@@ -99,8 +95,7 @@ func (r *Replica) Start(ctx context.Context) (int64, error) {
 	return resumed, nil
 }
 
-// Stop says that this process is gone. Call it once, after the queue's client
-// stopped.
+// Stop signs this process off. Call it once, after the queue's client has stopped.
 func (r *Replica) Stop(ctx context.Context) error {
 	r.stop()
 	<-r.stopped
@@ -114,8 +109,8 @@ func (r *Replica) Stop(ctx context.Context) error {
 	})
 }
 
-// run beats until ctx ends. said is when this process last said that it lives:
-// the moment before it did, so that it counts less time than the others.
+// run sends heartbeats until ctx ends. said is when the last successful one began, so that this process notices a gap
+// before the others do.
 func (r *Replica) run(ctx context.Context, said time.Time) {
 	defer close(r.stopped)
 	again := time.NewTicker(beatEvery)
@@ -130,8 +125,8 @@ func (r *Replica) run(ctx context.Context, said time.Time) {
 	}
 }
 
-// beat says that this process lives, and returns when it last did. What it worked
-// on ends first if it was silent, be it that it was not let run.
+// beat sends a heartbeat, and returns the time of the last successful one. After too long a gap, as when the process
+// was suspended, it first cancels the running jobs.
 func (r *Replica) beat(ctx context.Context, said time.Time) time.Time {
 	now := time.Now()
 	if now.Sub(said) > silentAfter {
@@ -150,7 +145,7 @@ func (r *Replica) beat(ctx context.Context, said time.Time) time.Time {
 	return said
 }
 
-// once is one try of a beat.
+// once tries to send one heartbeat.
 func (r *Replica) once(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, beatTime)
 	defer cancel()
@@ -161,7 +156,7 @@ func (r *Replica) once(ctx context.Context) error {
 	if resumed > 0 {
 		r.log.Info("took over jobs of a dead replica", "jobs", resumed)
 	}
-	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // others try too, and this one again
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // other replicas try too, and so does the next heartbeat
 		r.log.Warn("taking over from dead replicas", "error", err)
 	}
 	r.pay(ctx)
@@ -174,11 +169,11 @@ const now = `(extract(epoch FROM clock_timestamp()) * 1000)::bigint`
 const (
 	sayAlive = `INSERT INTO replicas (id, pool, seen_at) VALUES ($1, $2, ` + now + `)
 		ON CONFLICT (id) DO UPDATE SET seen_at = excluded.seen_at`
-	// living is a condition on a replica r; its argument is deadAfter.
+	// living is the SQL condition that replica r has a recent heartbeat. Its argument is deadAfter.
 	living = `r.seen_at > ` + now + ` - $1`
 )
 
-// say writes that this process lives, and lets it work again when it was silent.
+// say writes a heartbeat, and lets jobs run again if they were cancelled for lack of one.
 func (r *Replica) say(ctx context.Context) error {
 	if _, err := r.db.Write.ExecContext(ctx, sayAlive, r.id, r.pool); err != nil {
 		return fmt.Errorf("writing this replica's heartbeat: %w", err)
@@ -191,7 +186,7 @@ func (r *Replica) say(ctx context.Context) error {
 	return nil
 }
 
-// silence ends the work of this process.
+// silence cancels the jobs of this process.
 func (r *Replica) silence() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -209,8 +204,8 @@ func isClosed(c chan struct{}) bool {
 	}
 }
 
-// What dead replicas leave. Of jobs, those that run in a process that is dead
-// and those that run nowhere in this one, whose end could not be stored.
+// These statements free what dead replicas held. They also requeue the jobs of this process that have ended, but whose
+// end could not be stored.
 const (
 	dropLocks = `DELETE FROM job_locks l
 		WHERE NOT EXISTS (SELECT 1 FROM replicas r WHERE r.id = l.replica_id AND ` + living + `)`
@@ -228,7 +223,7 @@ const (
 // takingOver is the advisory lock under which one replica at a time takes over.
 const takingOver = 7_310_579_234
 
-// takeOver gives what dead replicas held to whoever asks for it first.
+// takeOver frees the jobs and locks of dead replicas.
 func (r *Replica) takeOver(ctx context.Context) (jobs int64, err error) {
 	err = r.db.InLazyTx(ctx, func(tx *sql.Tx) error {
 		var mine bool
@@ -255,8 +250,7 @@ func (r *Replica) takeOver(ctx context.Context) (jobs int64, err error) {
 	return jobs, err
 }
 
-// working are the jobs that are worked here, or whose end the queue may still be
-// storing.
+// working returns the jobs that run in this process, or whose end River may still be storing.
 func (r *Replica) working() []int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -271,8 +265,7 @@ func (r *Replica) working() []int64 {
 	return ids
 }
 
-// attended notes which jobs are worked here, and ends them when others may take
-// them over.
+// attended tracks the jobs that run in this process, and cancels them when other replicas may take them over.
 type attended struct {
 	river.MiddlewareDefaults
 	replica *Replica

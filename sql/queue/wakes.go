@@ -7,21 +7,19 @@ import (
 	"github.com/riverqueue/river/riverdriver"
 )
 
-// topicInsert is the queue's word for jobs that were inserted.
+// topicInsert is River's notification topic for new jobs.
 const topicInsert = "river_insert"
 
-// wakes tells the queues of this process to look for jobs when something was
-// committed that may have queued one. A job would wait for the next poll otherwise,
-// at each step on its way.
+// wakes makes this process's queues look for jobs after each commit that may have added one. Otherwise every job would
+// wait for the next poll.
 type wakes struct {
 	committed <-chan struct{}
 	recheck   <-chan string
 	queues    []string
-	due       []string // still to be told of the last commit
+	due       []string // the queues that have yet to hear of the last commit
 }
 
-// WaitForNotification implements riverdriver.Listener. It is called by one at a
-// time.
+// WaitForNotification implements riverdriver.Listener. It must not be called concurrently.
 func (w *wakes) WaitForNotification(ctx context.Context) (*riverdriver.Notification, error) {
 	for len(w.due) == 0 {
 		select {
@@ -38,7 +36,7 @@ func (w *wakes) WaitForNotification(ctx context.Context) (*riverdriver.Notificat
 	return &riverdriver.Notification{Topic: topicInsert, Payload: fmt.Sprintf(`{"queue": %q}`, name)}, nil
 }
 
-// The rest of riverdriver.Listener: there is no connection.
+// The other methods of riverdriver.Listener do nothing, because there is no connection.
 
 // Connect implements riverdriver.Listener.
 func (*wakes) Connect(context.Context) error { return nil }
@@ -46,7 +44,7 @@ func (*wakes) Connect(context.Context) error { return nil }
 // Close implements riverdriver.Listener.
 func (*wakes) Close(context.Context) error { return nil }
 
-// Listen implements riverdriver.Listener: of other topics nothing is told.
+// Listen implements riverdriver.Listener. Only topicInsert gets notifications.
 func (*wakes) Listen(context.Context, string) error { return nil }
 
 // Unlisten implements riverdriver.Listener.

@@ -16,19 +16,18 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// serverVariable holds the URL of a server for tests: one that Main started, or
-// one that was there. missingVariable says why there is none.
+// serverVariable has the URL of a PostgreSQL server for tests, which Main starts if it is not set. missingVariable
+// says why there is none.
 const (
 	serverVariable  = "CHANT_TEST_POSTGRES"
 	missingVariable = "CHANT_TEST_POSTGRES_MISSING"
 )
 
-// template is a migrated database that those of tests are copies of.
+// template is the migrated database that each test's database is copied from.
 const template = "chant_template"
 
-// Main runs the tests of a package beside a PostgreSQL server of their own and
-// returns the exit code. Where none is installed the tests that need it skip and
-// say how to install it.
+// Main runs a package's tests with a PostgreSQL server of their own, and returns the exit code. If PostgreSQL is not
+// installed, the tests that need it skip.
 func Main(m *testing.M) int {
 	if os.Getenv(serverVariable) != "" {
 		return m.Run()
@@ -47,8 +46,8 @@ func Main(m *testing.M) int {
 	return code
 }
 
-// Postgres is the URL of a new, migrated database on the server that Main
-// started. It goes with the server: dropping it would hold up the others.
+// Postgres returns the URL of a new, migrated database on Main's server. It is never dropped, because that would block
+// other tests.
 func Postgres(tb testing.TB) string {
 	tb.Helper()
 	server := os.Getenv(serverVariable)
@@ -75,8 +74,7 @@ func database(server, name string) string {
 	return strings.Replace(server, "/postgres?", "/"+name+"?", 1)
 }
 
-// Server is a PostgreSQL server on a loopback address, which does not wait for
-// the disk. It ends with the process that started it.
+// Server is a PostgreSQL server on loopback, without fsync. It ends with the process that started it.
 type Server struct {
 	// URL of its database postgres.
 	URL string

@@ -17,8 +17,8 @@ const horizonSetting = "comments-pruned-before"
 // forgeSkew is how far a forge's clock may be ahead of ours.
 const forgeSkew = time.Hour
 
-// Subjects deletes a batch of the closed and settled subjects that nothing has raised since t, and
-// the requests to plan such pull requests.
+// Subjects deletes a batch of the closed, reconciled pull requests and branches that have not changed since t, and
+// their plan requests.
 func (Retention) Subjects(ctx context.Context, tx *sql.Tx, t time.Time) error {
 	q := new(db.Queries)
 	_, err := q.DeleteOldSubjects(ctx, tx, db.DeleteOldSubjectsParams{UpdatedAt: millis(t), Limit: forgotten})
@@ -61,8 +61,8 @@ func horizon(ctx context.Context, on db.DBTX) (time.Time, error) {
 	return time.Parse(time.RFC3339Nano, string(value))
 }
 
-// DeleteBefore deletes the posts from before t whose targets expire. If expires names a pull request,
-// the post stays as long as that subject does.
+// DeleteBefore deletes the posts from before t for which expires returns true. If it names a pull request, the post
+// stays as long as that pull request is stored.
 func (s Posts) DeleteBefore(ctx context.Context, t time.Time, expires func(target string) (pull string, ok bool)) error {
 	q, page := new(db.Queries), db.OldPostsParams{Before: millis(t), Count: forgotten}
 	for {

@@ -11,21 +11,22 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// Post is what was last posted on a target, such as a note or a status of one
-// commit. Target is a name of the caller's.
+// Post is what was last written to a target, such as a note or a commit status. The caller chooses the names of
+// targets.
 type Post struct {
 	Hash     string // of the content
 	RemoteID int64  // of the comment; 0 where the forge gives none
 	PostedAt time.Time
 }
 
-// Posts remembers what was said last, so that nothing is said twice.
+// Posts remembers what was last written to the forge, so that nothing is written twice. The server's facts share its
+// table.
 type Posts struct{ db *DB }
 
-// NewPosts is the store of posts in d.
+// NewPosts returns the store of posts in d.
 func NewPosts(d *DB) Posts { return Posts{d} }
 
-// Get reads the last post on a target; ErrNotFound.
+// Get returns the last post on a target, or ErrNotFound.
 func (s Posts) Get(ctx context.Context, repoKey, target string) (Post, error) {
 	row, err := new(db.Queries).GetPost(ctx, s.db.Read, db.GetPostParams{RepoKey: repoKey, Target: target})
 	if err != nil {
@@ -45,7 +46,7 @@ func (s Posts) Put(ctx context.Context, on Conn, repoKey, target string, p Post)
 	return nil
 }
 
-// Claim is Put where nothing was posted on the target, and tells whether it was.
+// Claim is Put for a target that has no post. It reports whether it stored one.
 func (s Posts) Claim(ctx context.Context, on Conn, repoKey, target string, p Post) (bool, error) {
 	made, err := new(db.Queries).ClaimPost(ctx, on, db.ClaimPostParams{
 		RepoKey: repoKey, Target: target, Hash: p.Hash, RemoteID: p.RemoteID, PostedAt: millis(p.PostedAt),
@@ -86,12 +87,10 @@ const (
 // Comments gives each comment exactly one outcome.
 type Comments struct{ db *DB }
 
-// NewComments is the store of comments in d.
+// NewComments returns the store of comments in d.
 func NewComments(d *DB) Comments { return Comments{d} }
 
-// Receive notes that a comment is to be decided. fresh is false when it was
-// noted before, by a doubled delivery or by the sweep; whether it was decided
-// then, Outcome tells.
+// Receive stores a comment as undecided. fresh is false if a repeated webhook or the sweep has stored it before.
 func (s Comments) Receive(ctx context.Context, on Conn, repoKey string, ref engine.CommentRef, at time.Time) (fresh bool, err error) {
 	n, err := new(db.Queries).InsertComment(ctx, on, db.InsertCommentParams{
 		RepoKey: repoKey, Kind: string(ref.Kind), CommentID: ref.ID, ReceivedAt: millis(at),
@@ -102,7 +101,7 @@ func (s Comments) Receive(ctx context.Context, on Conn, repoKey string, ref engi
 	return n == 1, nil
 }
 
-// Outcome reads what became of a comment; ErrNotFound for one never received.
+// Outcome returns what became of a comment, or ErrNotFound if it was never received.
 func (s Comments) Outcome(ctx context.Context, repoKey string, ref engine.CommentRef) (CommentOutcome, string, error) {
 	row, err := new(db.Queries).GetComment(ctx, s.db.Read, db.GetCommentParams{
 		RepoKey: repoKey, Kind: string(ref.Kind), CommentID: ref.ID,
@@ -113,8 +112,7 @@ func (s Comments) Outcome(ctx context.Context, repoKey string, ref engine.Commen
 	return CommentOutcome(row.Outcome), row.Detail, nil
 }
 
-// Decide records the one outcome of a received comment. It reports false, and
-// changes nothing, when there is one.
+// Decide stores the outcome of a received comment. It returns false, and changes nothing, if the comment has one.
 func (s Comments) Decide(ctx context.Context, on Conn, repoKey string, ref engine.CommentRef, o CommentOutcome, detail string, at time.Time) (bool, error) {
 	if o == CommentReceived {
 		return false, errors.New("received is not an outcome")
@@ -128,8 +126,7 @@ func (s Comments) Decide(ctx context.Context, on Conn, repoKey string, ref engin
 	return n == 1, nil
 }
 
-// AuditEntry is one decision: who, through which delivery, on which digest, by
-// which rule, with which result, refusals too.
+// AuditEntry is one decision or refusal: who asked for what, on which grounds it was decided, and the result.
 type AuditEntry struct {
 	ID       int64 // set by the store
 	At       time.Time
@@ -146,10 +143,10 @@ type AuditEntry struct {
 // Audit is the trail of decisions. Entries are only ever added.
 type Audit struct{ db *DB }
 
-// NewAudit is the trail in d.
+// NewAudit returns the trail in d.
 func NewAudit(d *DB) Audit { return Audit{d} }
 
-// Record adds an entry, in the transaction of the decision where there is one.
+// Record adds an entry. Pass the transaction of the decision, if it has one.
 func (s Audit) Record(ctx context.Context, on Conn, e AuditEntry) error {
 	err := new(db.Queries).InsertAudit(ctx, on, db.InsertAuditParams{
 		At: millis(e.At), RepoKey: e.RepoKey, Actor: e.Actor, Delivery: e.Delivery, Action: e.Action,
@@ -180,14 +177,14 @@ func (s Audit) List(ctx context.Context, repoKey string, before int64, limit int
 	return out, nil
 }
 
-// Settings are values made at run time, such as an app created from its
-// manifest. What is secret is sealed by the caller.
+// Settings are the values that are created at run time, such as a GitHub App's credentials. The caller must encrypt
+// secrets.
 type Settings struct{ db *DB }
 
-// NewSettings is the store of settings in d.
+// NewSettings returns the store of settings in d.
 func NewSettings(d *DB) Settings { return Settings{d} }
 
-// Get reads a value; ErrNotFound.
+// Get returns a value, or ErrNotFound.
 func (s Settings) Get(ctx context.Context, name string) ([]byte, error) {
 	value, err := new(db.Queries).GetSetting(ctx, s.db.Read, name)
 	if err != nil {

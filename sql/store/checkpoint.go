@@ -6,20 +6,18 @@ import (
 	"time"
 )
 
-// The log is copied into the database beside the writer, not by it: a commit
-// that has to copy as well takes ten times as long as one that does not. And it
-// is copied when little is written, for both want the same disk: a burst is
-// taken in at the log's speed.
+// SQLite's write-ahead log is checkpointed in the background, because a commit that also checkpoints takes ten times
+// as long. A checkpoint waits for a quiet moment, so that it does not compete for the disk with a burst of writes.
 const (
 	// checkpointPause is how long commits gather before their pages are copied.
 	checkpointPause = 500 * time.Millisecond
-	// Commits are calm when fewer than calmCommits came in calmTime. Those that
-	// do not calm down are copied after mostGathered: some 400 MB of them.
+	// It is quiet if there are fewer than calmCommits in calmTime. Otherwise a checkpoint starts after mostGathered
+	// commits, which write about 400 MB.
 	calmTime     = 100 * time.Millisecond
 	calmCommits  = 15
 	mostGathered = 4 * time.Second
-	// writerCheckpoint is the log length in pages, 1 GB, at which the writer
-	// does copy the rest, should the copying beside it fail.
+	// writerCheckpoint is the size of the log, in pages, at which a commit checkpoints by itself. That is 1 GB, and is
+	// reached only if background checkpoints fail.
 	writerCheckpoint = "wal_autocheckpoint(250000)"
 )
 
@@ -32,8 +30,8 @@ type checkpointer struct {
 	ended   chan struct{}
 }
 
-// startCheckpoints works until close, however long ctx lasts. commits counts
-// those on write, the one connection that makes any; conn is another.
+// startCheckpoints checkpoints on conn until close, even after ctx has ended. commits counts the commits on write, the
+// only connection that writes.
 func startCheckpoints(ctx context.Context, conn, write *sql.DB, commits func() int64) *checkpointer {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	c := &checkpointer{
@@ -46,7 +44,7 @@ func startCheckpoints(ctx context.Context, conn, write *sql.DB, commits func() i
 
 // committed says that the log has grown.
 func (c *checkpointer) committed() {
-	if c == nil { // a database without a log of ours
+	if c == nil { // PostgreSQL
 		return
 	}
 	select {
@@ -74,8 +72,7 @@ func (c *checkpointer) run(ctx context.Context) {
 	}
 }
 
-// gather waits while commits come. calm is false when it waited long enough and
-// they still do.
+// gather waits for a quiet moment. calm is false if it gave up waiting.
 func (c *checkpointer) gather(ctx context.Context) (calm bool, err error) {
 	for waited, pause := time.Duration(0), checkpointPause; waited < mostGathered; waited, pause = waited+pause, calmTime {
 		before := c.commits()
@@ -91,10 +88,8 @@ func (c *checkpointer) gather(ctx context.Context) (calm bool, err error) {
 	return false, nil
 }
 
-// copyAll copies until nothing is left, which lets the log start again from its
-// beginning. Commits that go on would never let it end: what came during one
-// pass is copied in the next, a fifth of it, and the last little with no commit
-// beside it.
+// copyAll checkpoints the whole log, so that SQLite can start it again from the beginning. Under steady writes that
+// would never finish, so it makes several shrinking passes, and blocks the writer during the last.
 func (c *checkpointer) copyAll(ctx context.Context) {
 	for range 2 {
 		c.copy(ctx)
@@ -107,7 +102,7 @@ func (c *checkpointer) copyAll(ctx context.Context) {
 	_ = held.Close() // goes back to its pool
 }
 
-// copy leaves a failure to the writer's own checkpoint, whose commit reports it.
+// copy runs one checkpoint. It ignores a failure, which the writer's own checkpoint will report.
 func (c *checkpointer) copy(ctx context.Context) {
 	_, _ = c.conn.ExecContext(ctx, "PRAGMA wal_checkpoint(PASSIVE)")
 }

@@ -6,17 +6,14 @@ import (
 	"errors"
 )
 
-// connector opens connections that keep the statements they have parsed. The
-// stores and the job queue send the same few texts for ever, and parsing one
-// costs more than most of them do.
+// connector opens SQLite connections that cache prepared statements. The same few are run all the time, and parsing
+// one usually costs more than running it.
 type connector struct{ driver.Connector }
 
-// maxKept bounds the statements of a connection; texts made up on the way are
-// not worth keeping.
+// maxKept limits the cached statements of a connection, since some queries are built at run time.
 const maxKept = 256
 
-// sqliteConn is what the SQLite driver's connections can do and database/sql
-// makes use of.
+// sqliteConn has the methods of the SQLite driver's connections that database/sql uses.
 type sqliteConn interface {
 	driver.Conn
 	driver.ConnBeginTx
@@ -46,8 +43,7 @@ type conn struct {
 	kept map[string]*keptStmt
 }
 
-// keptStmt is a parsed statement. While rows of it are being read it must not
-// be run again.
+// keptStmt is a cached statement. It must not run again while its rows are being read.
 type keptStmt struct {
 	driver.Stmt
 	run interface {
@@ -57,8 +53,7 @@ type keptStmt struct {
 	reading bool
 }
 
-// statement is the kept statement of a text, nil when the text must be run
-// without one.
+// statement returns the cached statement of a query, or nil if the query must run without one.
 func (c *conn) statement(ctx context.Context, query string) (*keptStmt, error) {
 	if kept, ok := c.kept[query]; ok {
 		if kept.reading {

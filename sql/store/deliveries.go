@@ -15,9 +15,8 @@ import (
 // DeliveryState is how far a delivery got.
 type DeliveryState string
 
-// The states of a delivery. Pending and waiting still mean work: a waiting one
-// could not be handled with the others, and is tried again with what else waits
-// for its repository; its outcome says why.
+// The states of a delivery. Pending and waiting ones are unprocessed. A waiting one has failed for the reason in its
+// outcome, and is retried with the others of its repository.
 const (
 	DeliveryPending DeliveryState = "pending"
 	DeliveryWaiting DeliveryState = "waiting"
@@ -26,7 +25,7 @@ const (
 	DeliveryFailed  DeliveryState = "failed"
 )
 
-// Delivery is one authenticated delivery of a forge.
+// Delivery is an authenticated webhook from a forge.
 type Delivery struct {
 	ID           int64 // ours, in order of acceptance; set by the store
 	Instance     engine.Instance
@@ -46,14 +45,13 @@ type Delivery struct {
 	OutcomeAt  time.Time
 }
 
-// Deliveries reads what was received and records what became of it.
+// Deliveries reads the stored webhooks, and records their outcomes.
 type Deliveries struct{ db *DB }
 
-// NewDeliveries is the store of deliveries in d.
+// NewDeliveries returns the store of deliveries in d.
 func NewDeliveries(d *DB) Deliveries { return Deliveries{d} }
 
-// Pending lists deliveries nothing was done about yet, in the order they were
-// accepted, with their bodies.
+// Pending lists the unprocessed deliveries with their bodies, oldest first.
 func (s Deliveries) Pending(ctx context.Context, limit int) ([]Delivery, error) {
 	rows, err := new(db.Queries).PendingDeliveries(ctx, s.db.Read, clampLimit(limit))
 	if err != nil {
@@ -86,8 +84,8 @@ func (s Deliveries) Waiting(ctx context.Context, repo engine.Repo, limit int) ([
 	return out, nil
 }
 
-// WaitedFor lists the repositories that deliveries wait for, by instance and id
-// alone. on may be a transaction.
+// WaitedFor lists the repositories that have waiting deliveries. Only their instance and ID are set. on may be a
+// transaction.
 func (s Deliveries) WaitedFor(ctx context.Context, on Conn) ([]engine.Repo, error) {
 	rows, err := new(db.Queries).ReposWithWaitingDeliveries(ctx, on)
 	if err != nil {
@@ -100,7 +98,7 @@ func (s Deliveries) WaitedFor(ctx context.Context, on Conn) ([]engine.Repo, erro
 	return out, nil
 }
 
-// Get reads one delivery with its body; ErrNotFound.
+// Get returns one delivery with its body, or ErrNotFound.
 func (s Deliveries) Get(ctx context.Context, id int64) (Delivery, error) {
 	row, err := new(db.Queries).GetDelivery(ctx, s.db.Read, id)
 	if err != nil {
@@ -130,8 +128,8 @@ func (s Deliveries) CountPending(ctx context.Context) (int64, error) {
 	return new(db.Queries).CountPendingDeliveries(ctx, s.db.Read)
 }
 
-// Finish records the one outcome of a delivery that has none, or that it waits.
-// It reports false, and changes nothing, when it has its outcome already.
+// Finish stores a delivery's outcome, or marks it as waiting. It returns false, and changes nothing, if the delivery
+// has a final outcome.
 func (s Deliveries) Finish(ctx context.Context, on Conn, id int64, state DeliveryState, outcome string, at time.Time) (bool, error) {
 	n, err := new(db.Queries).FinishDelivery(ctx, on, db.FinishDeliveryParams{
 		ID: id, State: string(state), Outcome: outcome, OutcomeAt: millis(at),
@@ -149,7 +147,7 @@ type DeliveryOutcome struct {
 	Outcome string
 }
 
-// FinishAll is Finish for what one job worked off together, in its transaction.
+// FinishAll is Finish for several deliveries, in the caller's transaction.
 func (s Deliveries) FinishAll(ctx context.Context, tx *sql.Tx, outcomes []DeliveryOutcome, at time.Time) error {
 	for _, o := range outcomes {
 		if _, err := s.Finish(ctx, tx, o.ID, o.State, o.Outcome, at); err != nil {
@@ -169,9 +167,8 @@ func (s Deliveries) Replay(ctx context.Context, on Conn, id int64) (bool, error)
 	return n == 1, nil
 }
 
-// DeleteBefore forgets deliveries received before t that have an outcome, the
-// oldest first and at most that many, and with them their GUIDs: t must be older
-// than the forge's redelivery window. It returns how many went.
+// DeleteBefore deletes a limited number of the oldest processed deliveries from before t, and returns how many. Their
+// GUIDs are then no longer recognized, so t must be older than the forge's redelivery window.
 func (s Deliveries) DeleteBefore(ctx context.Context, tx *sql.Tx, t time.Time, most int) (int, error) {
 	q := new(db.Queries)
 	ids, err := q.DeleteOldDeliveries(ctx, tx, db.DeleteOldDeliveriesParams{ReceivedAt: millis(t), Limit: clampLimit(most)})

@@ -33,7 +33,7 @@ func (DriftChecks) Put(ctx context.Context, on Conn, c DriftCheck) error {
 	return nil
 }
 
-// List returns a repository's checks, ordered by environment and member.
+// List returns a repository's checks, ordered by environment and workspace project.
 func (s DriftChecks) List(ctx context.Context, repoKey string) ([]DriftCheck, error) {
 	return driftChecks(new(db.Queries).DriftChecks(ctx, s.db.Read, repoKey))
 }

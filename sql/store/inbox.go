@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// ErrClosed: the inbox takes nothing more; the forge must send it again.
+// ErrClosed means that the inbox is closed, and the forge must send the delivery again.
 var ErrClosed = errors.New("the inbox is closed")
 
 // Bounds of one commit, so that one large body does not hold up many.
@@ -22,19 +22,16 @@ const (
 	maxBatchBytes = 16 << 20
 )
 
-// commitTime is how long storing a batch may take: longer than a forge waits for
-// its answer, since what is stored too late for it is not lost, and bounded, since
-// a connection that died unnoticed would keep out all that comes after.
+// commitTime limits how long storing a batch may take, because a dead connection would block all later ones. It is
+// longer than a forge waits, since a delivery that is stored late is still processed.
 const commitTime = time.Minute
 
-// Wake queues the job that works pending deliveries off, in the transaction
-// that stores them. queued is false when one waits already.
+// Wake queues the job that processes deliveries, in the transaction that stores them. queued is false if one is
+// waiting already.
 type Wake func(ctx context.Context, tx *sql.Tx) (queued bool, err error)
 
-// Inbox stores deliveries durably, many in one commit and many commits in one
-// trip to the disk: whatever arrives while one is under way goes into the next,
-// without waiting for more. Whoever finds none under way commits in its own
-// goroutine, so that a single delivery is handed to nobody and back.
+// Inbox stores webhook deliveries durably, in batches. Those that arrive during a commit go into the next one. If no
+// commit is in progress, the caller commits on its own goroutine, so a single delivery is not delayed.
 type Inbox struct {
 	db    *DB
 	wake  Wake
@@ -42,7 +39,7 @@ type Inbox struct {
 
 	mu      sync.Mutex
 	waiting []*waiter
-	leading bool // somebody commits, and will take what waits by then
+	leading bool // a goroutine is committing, and will see to the waiting deliveries
 	closed  bool
 	leaders sync.WaitGroup
 
@@ -54,7 +51,7 @@ type waiter struct {
 	row    db.InsertDeliveryParams
 	header []byte
 	body   []byte // packed
-	// answer receives once; it has room, so who commits never waits for it.
+	// answer receives one result. It is buffered, so that the committing goroutine never blocks.
 	answer chan accepted
 }
 
@@ -69,11 +66,9 @@ func NewInbox(d *DB, wake Wake) *Inbox {
 	return &Inbox{db: d, wake: wake, limit: commitTime, arrivals: arrivals{now: func() time.Duration { return time.Since(begin) }}}
 }
 
-// Accept stores d and returns once it is durable. d.State is DeliveryPending,
-// which wakes the worker, or DeliveryIgnored with its Outcome. fresh is false
-// when this instance sent the GUID before; then nothing was stored and nobody
-// woken. When ctx ends first the delivery may still be stored; its body is
-// not looked at any more. Safe for concurrent use.
+// Accept stores a delivery, and returns once it is on the disk. d.State is DeliveryPending, which wakes the worker, or
+// DeliveryIgnored with an Outcome. fresh is false, and nothing happens, if the forge has sent its GUID before. If ctx
+// ends first, the delivery may still be stored, but the caller may reuse its body. It is safe for concurrent use.
 func (b *Inbox) Accept(ctx context.Context, d Delivery) (fresh bool, err error) {
 	header, err := json.Marshal(d.Header)
 	if err != nil {
@@ -86,7 +81,7 @@ func (b *Inbox) Accept(ctx context.Context, d Delivery) (fresh bool, err error) 
 		return false, err
 	}
 	if lead {
-		// A caller that leaves must not undo what others wait for.
+		// One cancelled caller must not roll back the deliveries of the others.
 		b.lead(context.WithoutCancel(ctx))
 	}
 	select {
@@ -97,7 +92,7 @@ func (b *Inbox) Accept(ctx context.Context, d Delivery) (fresh bool, err error) 
 	}
 }
 
-// enter puts w to what the next commit takes. lead tells its caller to make it.
+// enter adds w to the next batch. lead reports that the caller must commit it.
 func (b *Inbox) enter(w *waiter) (lead bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,8 +108,8 @@ func (b *Inbox) enter(w *waiter) (lead bool, err error) {
 	return true, nil
 }
 
-// lead makes one commit of what waits and has another goroutine make the next,
-// if more came meanwhile, before it waits for the disk.
+// lead commits one batch. If more deliveries have arrived, it starts a goroutine for the next batch before it waits
+// for the disk.
 func (b *Inbox) lead(ctx context.Context) {
 	defer b.leaders.Done()
 	batch := b.take()
@@ -128,8 +123,7 @@ func (b *Inbox) lead(ctx context.Context) {
 		go b.lead(ctx)
 	}
 	b.mu.Unlock()
-	// That a delivery is known is told no sooner than that it is stored: it may
-	// have come with the same batch.
+	// A duplicate also waits for the disk, because the original may be in the same batch.
 	if err := b.db.log.wait(); err != nil {
 		for i := range answers {
 			answers[i] = accepted{err: err}
@@ -157,9 +151,8 @@ func (b *Inbox) take() []*waiter {
 	return batch
 }
 
-// commit stores a batch. If one row spoils the transaction, each is tried alone:
-// a bad delivery must not lose its neighbours, the forge sends nothing twice by
-// itself.
+// commit stores a batch. If that fails, it tries each delivery alone, so that one bad delivery does not lose the
+// others. A forge does not resend them by itself.
 func (b *Inbox) commit(ctx context.Context, batch []*waiter) []accepted {
 	fresh, err := b.store(ctx, batch)
 	answers := make([]accepted, len(batch))
@@ -176,15 +169,13 @@ func (b *Inbox) commit(ctx context.Context, batch []*waiter) []accepted {
 	return answers
 }
 
-// Deliveries rush in when rush of them came within rushTime: one push or comment
-// makes two to four.
+// A burst is rush deliveries within rushTime. One push or comment causes two to four.
 const (
 	rush     = 8
 	rushTime = 20 * time.Millisecond
 )
 
-// arrivals keeps when the last rush deliveries came, each at its number modulo
-// rush.
+// arrivals is a ring buffer with the times of the last rush deliveries.
 type arrivals struct {
 	now   func() time.Duration // since the inbox was opened
 	count atomic.Uint64
@@ -195,16 +186,14 @@ func (a *arrivals) note() {
 	a.times[a.count.Add(1)%rush].Store(int64(a.now()))
 }
 
-// rushing tells whether the oldest of them came a moment ago.
+// rushing reports whether a burst is in progress.
 func (a *arrivals) rushing() bool {
 	count := a.count.Load()
 	return count >= rush && a.now()-time.Duration(a.times[(count+1)%rush].Load()) < rushTime
 }
 
-// Yield waits while deliveries rush in, at most for the time given, so that
-// taking them in is not slowed by working them off: a forge waits seconds for
-// its answer and sends nothing again by itself, what was accepted can wait
-// longer. Call it between deliveries.
+// Yield waits during a burst, for at most the given time, so that processing deliveries does not slow down storing
+// them. A forge waits only seconds for its answer, and does not resend. Call it between deliveries.
 func (b *Inbox) Yield(ctx context.Context, most time.Duration) {
 	if !b.arrivals.rushing() {
 		return
@@ -222,8 +211,8 @@ func (b *Inbox) Yield(ctx context.Context, most time.Duration) {
 	}
 }
 
-// Close refuses what comes from now on and returns when what was handed over is
-// stored. Close it before the database.
+// Close refuses further deliveries, and returns once the accepted ones are stored. Call it before closing the
+// database.
 func (b *Inbox) Close() error {
 	b.mu.Lock()
 	b.closed = true
@@ -236,8 +225,7 @@ func (b *Inbox) store(ctx context.Context, batch []*waiter) ([]bool, error) {
 	fresh, queued := make([]bool, len(batch)), false
 	rows := ctx
 	if b.db.Postgres == nil {
-		// Nothing of it can hang on SQLite, whose driver starts a goroutine for every
-		// statement that can be stopped.
+		// SQLite needs no timeout, and its driver would start a goroutine for each cancellable statement.
 		rows = context.WithoutCancel(ctx)
 	}
 	err := b.db.lazyTx(rows, func(tx *sql.Tx) (err error) {

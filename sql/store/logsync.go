@@ -8,17 +8,12 @@ import (
 	"sync"
 )
 
-// logSync takes the write-ahead log to the disk for everyone who committed,
-// many commits with one call, and without holding the write connection: the
-// next transaction runs while the disk works. SQLite's own synchronous(FULL)
-// makes the same call on the same file, once a commit and under its lock.
-//
-// The log is replayed in order up to the last whole commit, so once it is on
-// the disk every commit written to it before is. What a checkpoint has copied
-// is safe before the log starts again from its beginning: SQLite syncs both
-// files for that at synchronous(NORMAL).
+// logSync syncs SQLite's write-ahead log once for many commits, without holding the write connection.
+// synchronous(FULL) would make the same call for each commit, under the write lock. That is safe: the log is replayed
+// in order, so a sync covers every earlier commit, and at synchronous(NORMAL) SQLite syncs both files before it reuses
+// the log.
 type logSync struct {
-	file *os.File // one open file for the life of the database, to be told of every write error
+	file *os.File // stays open, so that a sync reports every write error
 	sync func(*os.File) error
 
 	mu            sync.Mutex
@@ -35,7 +30,7 @@ func openLogSync(path string) (*logSync, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the log of the database: %w", err)
 	}
-	// The log's name must be on the disk too.
+	// The log's directory entry must be on the disk too.
 	dir, err := os.Open(filepath.Dir(path))
 	if err == nil {
 		err = errors.Join(dir.Sync(), dir.Close())
@@ -48,10 +43,8 @@ func openLogSync(path string) (*logSync, error) {
 	return s, nil
 }
 
-// wait returns once everything committed before the call is on the disk. After
-// one failure it fails for good: what was not written then may never be, and
-// asking again does not tell. Without a log, on PostgreSQL, a commit that returned
-// is on the disk.
+// wait returns once every earlier commit is on the disk. After one failure it always fails, because a later sync
+// cannot tell whether the lost pages were written. On PostgreSQL it does nothing.
 func (s *logSync) wait() error {
 	if s == nil {
 		return nil

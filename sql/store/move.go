@@ -18,8 +18,7 @@ type Table struct {
 	Rows int64
 }
 
-// moved are the tables of ours that a move takes along. Those with an id of their
-// own keep it: others refer to it, and addresses that people kept do.
+// moved returns the tables that a move copies. Rows keep their IDs, because other rows and users' links refer to them.
 func moved() []string {
 	return []string{
 		"deliveries", "delivery_contents", "repos", "subjects", "plans", "runs", "run_events", "run_merges",
@@ -28,7 +27,7 @@ func moved() []string {
 	}
 }
 
-// numbered are those of them that number their rows.
+// numbered returns the moved tables that generate IDs.
 func numbered() []string {
 	return []string{"deliveries", "plans", "runs", "audit", "reports", "step_logs"}
 }
@@ -40,10 +39,9 @@ func (e *OccupiedError) Error() string {
 	return "the target already has rows, in " + strings.Join(e.Tables, ", ") + "; nothing was moved: give an empty database"
 }
 
-// Move copies everything in from, an SQLite database that no server uses, into
-// to, an empty PostgreSQL database, in one transaction: all of it or nothing. more
-// adds to the transaction what is not ours. It returns what was copied, table by
-// table, and *OccupiedError when to is not empty.
+// Move copies an SQLite database that no server is using into an empty PostgreSQL database, in one transaction. more
+// copies the job queue in that transaction. It returns the rows of each table, or *OccupiedError if the target is not
+// empty.
 func Move(ctx context.Context, from, to *DB, more func(context.Context, pgx.Tx) (Table, error)) ([]Table, error) {
 	source, err := from.Read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
@@ -78,7 +76,7 @@ func Move(ctx context.Context, from, to *DB, more func(context.Context, pgx.Tx) 
 	return tables, nil
 }
 
-// vacant takes an empty target for this transaction alone.
+// vacant locks the target's tables, and checks that they are empty.
 func vacant(ctx context.Context, target pgx.Tx) error {
 	names := append(moved(), "replicas", "river_job")
 	if _, err := target.Exec(ctx, `LOCK TABLE `+strings.Join(names, ", ")+` IN EXCLUSIVE MODE`); err != nil {
@@ -115,7 +113,7 @@ func copyTable(ctx context.Context, source *sql.Tx, target pgx.Tx, name string) 
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = rows.Close() }() // rows.Err tells
+	defer func() { _ = rows.Close() }() // rows.Err has its error
 	next := func() ([]any, error) {
 		if !rows.Next() {
 			return nil, rows.Err() // nil ends the copy
@@ -126,8 +124,7 @@ func copyTable(ctx context.Context, source *sql.Tx, target pgx.Tx, name string) 
 	return copied, errors.Join(err, rows.Err())
 }
 
-// postgresRow reads a row of SQLite, which has no truth values and takes any
-// text, for columns of PostgreSQL.
+// postgresRow converts a row of SQLite, which has no booleans and allows invalid text, for PostgreSQL.
 func postgresRow(rows *sql.Rows, columns []pgconn.FieldDescription) ([]any, error) {
 	row, into := make([]any, len(columns)), make([]any, len(columns))
 	for i := range row {
@@ -141,7 +138,7 @@ func postgresRow(rows *sql.Rows, columns []pgconn.FieldDescription) ([]any, erro
 		case string:
 			row[i] = plainText(v)
 		case nil:
-			row[i] = []byte{} // what the driver makes of it; no column holds null
+			row[i] = []byte{} // the driver reads an empty blob as nil, and no column allows null
 		case []byte:
 			row[i] = blob(v)
 		case int64:

@@ -1,20 +1,16 @@
-// Package store keeps what the server must remember beyond the ledger:
-// deliveries, repositories, what is to be settled, plans, runs, and what was
-// said to whom. It maps rows and owns transactions; it decides nothing, starts
-// no job and knows no worker. Losing this database loses no approval.
+// Package store is the server's database: webhook deliveries, repositories, pending reconciliations, plans, runs, and
+// what was posted to the forge. It maps rows and manages transactions, and decides nothing. Approvals are in the
+// ledger, so losing this database loses none.
 //
-// The database is SQLite, in one file that one process owns, or PostgreSQL,
-// which several processes share. Every query is written once for both.
+// The database is SQLite, which one process owns, or PostgreSQL, which several share. Every query is written once for
+// both.
 //
-// Every write takes the connection it runs on: a transaction of DB.InTx or
-// DB.InLazyTx, so that a fact and the job that follows from it commit together,
-// or DB.Write, which is lazy. Inside a transaction nothing may use DB.Write: on
-// SQLite it is the one connection the transaction holds. Reads go to DB.Read and
-// see what is committed.
+// Every write takes its connection: a transaction of DB.InTx or DB.InLazyTx, so that a change and the job that it
+// causes commit together, or DB.Write, which does not wait for the disk. Never use DB.Write inside a transaction: on
+// SQLite, the transaction holds its only connection. Reads use DB.Read, and see what is committed.
 //
-// Transactions exclude one another on SQLite and run side by side on PostgreSQL
-// (read committed). So what a transaction decides may rest on what it wrote or
-// locked itself and on constraints, not on what it merely read.
+// Transactions run one at a time on SQLite, and concurrently on PostgreSQL (read committed). So a transaction may rely
+// on constraints and on rows that it has written or locked, but not on rows that it has only read.
 package store
 
 import (
@@ -30,7 +26,7 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// ErrNotFound: no such row.
+// ErrNotFound means that there is no such row.
 var ErrNotFound = errors.New("not found in the store")
 
 // Conn is where a write runs: a transaction or DB.Write.
@@ -38,13 +34,12 @@ type Conn = db.DBTX
 
 // DB is one open database.
 type DB struct {
-	// Write has a single connection on SQLite, which has one writer: waiting in
-	// this process is fair where waiting on SQLite's lock is polling.
+	// Write has a single connection on SQLite, which allows one writer. Waiting for that connection is fair, whereas
+	// waiting for SQLite's lock is polling.
 	Write *sql.DB
 	// Read serves committed data while Write is busy. It refuses writes.
 	Read *sql.DB
-	// Postgres gives connections for what database/sql has no word for: LISTEN
-	// and COPY. Nil on SQLite.
+	// Postgres has the connections for LISTEN and COPY, which database/sql lacks. It is nil on SQLite.
 	Postgres *pgxpool.Pool
 	// password is that of new connections to PostgreSQL.
 	password atomic.Pointer[string]
@@ -52,13 +47,13 @@ type DB struct {
 	log         *logSync      // nil on PostgreSQL
 	checkpoints *checkpointer // nil on PostgreSQL
 	commits     atomic.Int64
-	wake        chan struct{} // holds one where there was such a commit since it was taken
+	wake        chan struct{} // holds a signal after a commit that may have queued a job
 }
 
 // riverVersion is the queue schema this program was built against.
 const riverVersion = 8
 
-// IsURL tells whether a data source is the URL of a PostgreSQL database rather
+// IsURL reports whether a data source is the URL of a PostgreSQL database rather
 // than the path of an SQLite one.
 func IsURL(source string) bool {
 	return strings.HasPrefix(source, "postgres://") || strings.HasPrefix(source, "postgresql://")
@@ -74,10 +69,9 @@ func Open(ctx context.Context, source string) (*DB, error) {
 	return openSQLite(ctx, source)
 }
 
-// InTx runs do in one write transaction and commits it unless do fails. When it
-// returns the transaction is on the disk: for facts that somebody is told of,
-// and for what must be known before a step starts. When the disk fails the
-// error says so although the transaction may be there.
+// InTx runs do in a write transaction, and commits unless do fails. It returns once the commit is on the disk, so use
+// it for what users are told, and for what must be stored before a step starts. After a disk error, the transaction
+// may still have committed.
 func (d *DB) InTx(ctx context.Context, do func(*sql.Tx) error) error {
 	if err := d.InLazyTx(ctx, do); err != nil {
 		return err
@@ -85,12 +79,9 @@ func (d *DB) InTx(ctx context.Context, do func(*sql.Tx) error) error {
 	return d.log.wait()
 }
 
-// InLazyTx is InTx without waiting for the disk: for what can be derived again
-// from durable facts, such as having worked a delivery off. No kill or crash of
-// the process loses it. After a power cut it is there, or it and everything
-// committed after it is not; a durable commit takes it to the disk with it. The
-// queue's own bookkeeping is lazy too. On PostgreSQL, whose commits do not hold
-// one another up, it waits all the same.
+// InLazyTx is InTx without waiting for the disk. Use it for what can be derived again, such as that a delivery was
+// processed. A crash of the process loses nothing. A power cut may lose it, together with all later commits. On
+// PostgreSQL it is the same as InTx.
 func (d *DB) InLazyTx(ctx context.Context, do func(*sql.Tx) error) error {
 	err := d.lazyTx(ctx, do)
 	if err == nil {
@@ -99,7 +90,7 @@ func (d *DB) InLazyTx(ctx context.Context, do func(*sql.Tx) error) error {
 	return err
 }
 
-// lazyTx is InLazyTx for a transaction that says itself whether it queued a job.
+// lazyTx is InLazyTx without waking the job queue.
 func (d *DB) lazyTx(ctx context.Context, do func(*sql.Tx) error) error {
 	tx, err := d.Write.BeginTx(ctx, nil)
 	if err != nil {
@@ -125,8 +116,7 @@ func rollback(tx *sql.Tx) error {
 	return nil
 }
 
-// Committed tells of commits that may have queued a job:
-// several at once where nobody listens.
+// Committed signals commits that may have queued a job. Signals that are not received in time are merged.
 func (d *DB) Committed() <-chan struct{} { return d.wake }
 
 func (d *DB) mayHaveQueued() {

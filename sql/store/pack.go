@@ -13,8 +13,7 @@ const keptScratch = 1 << 20
 
 var scratch = sync.Pool{New: func() any { return new([]byte) }}
 
-// pack compresses a body into memory of its own, so that its caller may use the
-// body's again.
+// pack compresses a body into a new slice, so that the caller may reuse the body's buffer.
 func pack(body []byte) []byte {
 	buf := scratch.Get().(*[]byte)             //nolint:forcetypeassert // its New makes no other
 	*buf = s2.Encode((*buf)[:cap(*buf)], body) //nolint:staticcheck // stored deliveries are in this format
@@ -25,8 +24,7 @@ func pack(body []byte) []byte {
 	return packed
 }
 
-// unpack is the inverse of pack; packed is false for a row written before there
-// was one.
+// unpack is the inverse of pack. packed is false for an uncompressed row of an earlier release.
 func unpack(body []byte, packed bool) ([]byte, error) {
 	if !packed {
 		return body, nil

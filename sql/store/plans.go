@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// PlanTarget is what settle looks a plan up by: a moved base tip alone does not
-// make another plan count.
+// PlanTarget is what a plan is looked up by. It has no base tip, because a plan still counts after the base branch has
+// moved.
 type PlanTarget struct {
 	RepoKey, Env, Member string
 	Number               int
@@ -40,10 +40,10 @@ type Plan struct {
 // Plans keeps the plans of pull requests.
 type Plans struct{ db *DB }
 
-// NewPlans is the store of plans in d.
+// NewPlans returns the store of plans in d.
 func NewPlans(d *DB) Plans { return Plans{d} }
 
-// Add keeps a plan beside the earlier ones of its key, and returns its ID.
+// Add stores a plan, and returns its ID. Earlier plans with the same key stay.
 func (s Plans) Add(ctx context.Context, tx *sql.Tx, p Plan) (int64, error) {
 	for {
 		made, err := new(db.Queries).InsertPlan(ctx, tx, db.InsertPlanParams{
@@ -61,7 +61,7 @@ func (s Plans) Add(ctx context.Context, tx *sql.Tx, p Plan) (int64, error) {
 	}
 }
 
-// Get reads one plan; ErrNotFound.
+// Get returns one plan, or ErrNotFound.
 func (s Plans) Get(ctx context.Context, id int64) (Plan, error) {
 	row, err := new(db.Queries).GetPlan(ctx, s.db.Read, id)
 	if err != nil {
@@ -70,8 +70,8 @@ func (s Plans) Get(ctx context.Context, id int64) (Plan, error) {
 	return plan(row)
 }
 
-// OfHead lists the newest finished plan of every env and member for one head on
-// one base branch, of any base tip, by ID, oldest first.
+// OfHead returns the ID of the newest plan of each environment and workspace project for a head and a base branch,
+// oldest first.
 func (s Plans) OfHead(ctx context.Context, repoKey string, number int, head, baseBranch string) ([]int64, error) {
 	ids, err := new(db.Queries).NewestPlansOfHead(ctx, s.db.Read, db.NewestPlansOfHeadParams{
 		RepoKey: repoKey, Number: int64(number), Head: head, BaseBranch: baseBranch,
@@ -93,8 +93,7 @@ func (s Plans) Before(ctx context.Context, repoKey string, number int, baseBranc
 	return ids, nil
 }
 
-// Newest reads the newest finished plan of a head, whatever its base;
-// ErrNotFound. The target's base branch is not looked at.
+// Newest returns the newest plan of a head for any base branch, or ErrNotFound.
 func (s Plans) Newest(ctx context.Context, t PlanTarget) (Plan, error) {
 	row, err := new(db.Queries).NewestPlanOfHead(ctx, s.db.Read, db.NewestPlanOfHeadParams{
 		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Number: int64(t.Number), Head: t.Head,
@@ -105,9 +104,8 @@ func (s Plans) Newest(ctx context.Context, t PlanTarget) (Plan, error) {
 	return plan(row)
 }
 
-// Earlier lists the newest plan of each digest but one that the pull request had
-// in an env and member, by ID, newest first. The target's head and base branch are
-// not looked at.
+// Earlier returns the ID of a pull request's newest plan with each digest other than but, newest first. It ignores the
+// target's head and base branch.
 func (s Plans) Earlier(ctx context.Context, t PlanTarget, but digest.Digest, limit int) ([]int64, error) {
 	ids, err := new(db.Queries).EarlierPlans(ctx, s.db.Read, db.EarlierPlansParams{
 		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Number: int64(t.Number), Digest: but.String(), Limit: clampLimit(limit),

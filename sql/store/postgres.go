@@ -22,8 +22,8 @@ import (
 	"github.com/chant-bot/chant/sql/migrations"
 )
 
-// Connections of one process. With the one that listens, they fit into the 20 that PgBouncer
-// allows by default, and four replicas fit into PostgreSQL's hundred. The other is for bulk copies.
+// The connections of one process. Together with the one for LISTEN, they fit into the 20 that PgBouncer allows by
+// default, and four replicas fit into PostgreSQL's 100. postgresOthers is for bulk copies.
 const (
 	postgresWriters = 13
 	postgresReaders = 5
@@ -37,8 +37,7 @@ const idleTime = time.Minute
 // says otherwise.
 const connectTime = 10 * time.Second
 
-// Whoever waits for another process to migrate asks again so many seconds apart,
-// and gives up after so many times.
+// While another process migrates, its lock is polled at this interval in seconds, at most this many times.
 const (
 	lockEvery = 1
 	lockTries = 300
@@ -88,9 +87,8 @@ func poolOf(config pgx.ConnConfig, conns int, options ...stdlib.OptionOpenDB) *s
 	return pool
 }
 
-// textConnector opens connections that take every text. What people and tools say
-// may hold a NUL or bytes that are no UTF-8, which PostgreSQL refuses and which
-// nobody reads.
+// textConnector opens connections that clean text arguments. Comments and tool output may have a NUL or invalid UTF-8,
+// which PostgreSQL refuses.
 type textConnector struct{ driver.Connector }
 
 func (c textConnector) Connect(ctx context.Context) (driver.Conn, error) {
@@ -107,8 +105,7 @@ func (c textConnector) Connect(ctx context.Context) (driver.Conn, error) {
 
 type textConn struct{ *stdlib.Conn }
 
-// CheckNamedValue implements driver.NamedValueChecker. What is no text is for the
-// driver to convert.
+// CheckNamedValue implements driver.NamedValueChecker. It leaves other values than text to the driver.
 func (textConn) CheckNamedValue(v *driver.NamedValue) error {
 	if text, ok := v.Value.(string); ok {
 		v.Value = plainText(text)
@@ -141,14 +138,14 @@ func shown(source string) string {
 	return u.String()
 }
 
-// migratePostgres runs our migrations and, as one of them, the queue's. Of
-// several processes that start at once one does and the others wait for it.
+// migratePostgres runs chant's migrations and the job queue's. If several processes start at once, one migrates and
+// the others wait.
 func migratePostgres(ctx context.Context, conn *sql.DB) error {
 	locker, err := lock.NewPostgresSessionLocker(lock.WithLockTimeout(lockEvery, lockTries))
 	if err != nil {
 		return err
 	}
-	// Not in one transaction: a value added to an enum is of no use in its own.
+	// No transaction, because a new enum value cannot be used in the transaction that adds it.
 	queue := goose.NewGoMigration(migrations.QueueVersion, &goose.GoFunc{RunDB: postgresQueueUp}, nil)
 	provider, err := goose.NewProvider(goose.DialectPostgres, conn, migrations.Postgres(),
 		goose.WithGoMigrations(queue), goose.WithDisableGlobalRegistry(true), goose.WithSessionLocker(locker))

@@ -8,25 +8,24 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// Report is a run that went on elsewhere, as it was reported from there last.
+// Report is the last reported state of a run on another machine.
 type Report struct {
 	ID       int64 // set by the store
 	Repo     string
-	RunID    string // of the run, where it ran; one a repository
-	Progress int64  // grows with what the body tells
+	RunID    string // the ID that the run gave itself; unique in a repository
+	Progress int64  // grows with each report of the run
 	Body     []byte // JSON, as its reader encodes it
 	Received time.Time
 	Updated  time.Time
 }
 
-// Reports keeps them, one a run.
+// Reports stores the newest report of each run.
 type Reports struct{ db *DB }
 
-// NewReports is the store of reports in d.
+// NewReports returns the store of reports in d.
 func NewReports(d *DB) Reports { return Reports{d} }
 
-// Put stores a report, unless one of the same run is stored that tells as much or
-// more. It sets aside ID and times.
+// Put stores a report, unless the run has one with the same or more Progress. It ignores the ID and the times.
 func (s Reports) Put(ctx context.Context, on Conn, r Report, at time.Time) error {
 	_, err := new(db.Queries).PutReport(ctx, on, db.PutReportParams{
 		Repo: r.Repo, RunID: r.RunID, Progress: r.Progress, ReceivedAt: millis(at), Body: blob(r.Body),
@@ -37,7 +36,7 @@ func (s Reports) Put(ctx context.Context, on Conn, r Report, at time.Time) error
 	return nil
 }
 
-// Get reads one; ErrNotFound.
+// Get returns one, or ErrNotFound.
 func (s Reports) Get(ctx context.Context, id int64) (Report, error) {
 	row, err := new(db.Queries).GetReport(ctx, s.db.Read, id)
 	if err != nil {
@@ -46,7 +45,7 @@ func (s Reports) Get(ctx context.Context, id int64) (Report, error) {
 	return reported(row), nil
 }
 
-// List is the newest, newest first.
+// List returns the newest reports, newest first.
 func (s Reports) List(ctx context.Context, limit int) ([]Report, error) {
 	rows, err := new(db.Queries).ListReports(ctx, s.db.Read, clampLimit(limit))
 	if err != nil {

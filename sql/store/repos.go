@@ -23,11 +23,11 @@ type Repo struct {
 // Repos remembers repositories by the id their forge gave them.
 type Repos struct{ db *DB }
 
-// NewRepos is the store of repositories in d.
+// NewRepos returns the store of repositories in d.
 func NewRepos(d *DB) Repos { return Repos{d} }
 
-// Upsert records what is known now. A new owner or name is a rename; a zero
-// installation or an empty text means not known and keeps what was stored.
+// Upsert stores a repository. A new owner or name is a rename. A zero installation or an empty text keeps the stored
+// value.
 func (s Repos) Upsert(ctx context.Context, on Conn, r Repo) error {
 	err := new(db.Queries).UpsertRepo(ctx, on, db.UpsertRepoParams{
 		Key: r.Key(), Instance: r.Instance.String(), ForgeID: r.ID, Owner: r.Owner, Name: r.Name,
@@ -40,7 +40,7 @@ func (s Repos) Upsert(ctx context.Context, on Conn, r Repo) error {
 	return nil
 }
 
-// Get reads the repository of a key; ErrNotFound.
+// Get returns the repository of a key, or ErrNotFound.
 func (s Repos) Get(ctx context.Context, key string) (Repo, error) {
 	row, err := new(db.Queries).GetRepo(ctx, s.db.Read, key)
 	if err != nil {

@@ -9,16 +9,15 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// forgotten is how many rows of a kind go at a time.
+// forgotten is how many rows of one kind a transaction deletes.
 const forgotten = 200
 
-// Retention forgets what is old and nothing looks at any more.
+// Retention deletes old rows that nothing needs any more.
 type Retention struct{}
 
-// Runs forgets runs in the status ended that were saved last before t, with their
-// events, and plans made before it: a batch at most, in one transaction. The
-// newest run of a target stays, and the plans of a pull request that is open or
-// not settled yet. A ledger's index that has not changed since t goes too.
+// Runs deletes a batch of the ended runs and the plans from before t, in one transaction. It keeps the newest run of
+// each target, and the plans of a pull request that is open or awaits reconciliation. It also deletes the ledger
+// indexes that have not changed since t.
 func (Retention) Runs(ctx context.Context, tx *sql.Tx, ended string, t time.Time) error {
 	q := new(db.Queries)
 	ids, err := q.OldRuns(ctx, tx, db.OldRunsParams{Before: millis(t), Ended: ended, Count: forgotten})
@@ -41,7 +40,7 @@ func (Retention) Runs(ctx context.Context, tx *sql.Tx, ended string, t time.Time
 	return nil
 }
 
-// Audit forgets what was decided before t: a batch at most.
+// Audit deletes a batch of the audit entries from before t.
 func (Retention) Audit(ctx context.Context, on Conn, t time.Time) error {
 	if _, err := new(db.Queries).DeleteOldAudit(ctx, on, db.DeleteOldAuditParams{At: millis(t), Limit: forgotten}); err != nil {
 		return fmt.Errorf("pruning the audit trail: %w", err)
@@ -49,7 +48,7 @@ func (Retention) Audit(ctx context.Context, on Conn, t time.Time) error {
 	return nil
 }
 
-// Reports forgets what was reported last before t: a batch at most.
+// Reports deletes a batch of the reports that were last updated before t.
 func (Retention) Reports(ctx context.Context, on Conn, t time.Time) error {
 	if _, err := new(db.Queries).DeleteOldReports(ctx, on, db.DeleteOldReportsParams{UpdatedAt: millis(t), Limit: forgotten}); err != nil {
 		return fmt.Errorf("forgetting old reports: %w", err)

@@ -30,7 +30,7 @@ func fromMillis(ms int64) time.Time {
 
 func clampLimit(n int) int32 { return int32(max(1, min(n, maxPage))) }
 
-// notFound tells a missing row from a fault.
+// notFound turns a missing row into ErrNotFound, and adds context to an error.
 func notFound(err error, what string, args ...any) error {
 	if errors.Is(err, sql.ErrNoRows) {
 		err = ErrNotFound
@@ -44,7 +44,7 @@ func parseInstance(s string) engine.Instance {
 	return engine.Instance{Kind: engine.ForgeKind(kind), Host: host}
 }
 
-// blob makes an absent value an empty one: no column holds null.
+// blob replaces nil with an empty slice, because no column allows null.
 func blob(b []byte) []byte {
 	if b == nil {
 		return []byte{}

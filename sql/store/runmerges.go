@@ -7,8 +7,7 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// Carries notes that a run carries merges, by their commits. The newest run that
-// does so is found by Carrying.
+// Carries stores that a run includes some merge commits, for Carrying to find.
 func (s Runs) Carries(ctx context.Context, on Conn, t RunTarget, id int64, merges []string) error {
 	for _, commit := range merges {
 		err := new(db.Queries).CarryMerge(ctx, on, db.CarryMergeParams{
@@ -21,7 +20,7 @@ func (s Runs) Carries(ctx context.Context, on Conn, t RunTarget, id int64, merge
 	return nil
 }
 
-// Carrying reads the newest run of a target that carries a merge; ErrNotFound.
+// Carrying returns the newest run of a target that includes a merge commit, or ErrNotFound.
 func (s Runs) Carrying(ctx context.Context, t RunTarget, merge string) (Run, error) {
 	row, err := new(db.Queries).RunCarrying(ctx, s.db.Read, db.RunCarryingParams{
 		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: merge,

@@ -11,13 +11,12 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// RunTarget is what one apply works on.
+// RunTarget is the repository, environment and workspace project of an apply.
 type RunTarget struct {
 	RepoKey, Env, Member string
 }
 
-// RunState is how far a run came, in the words of whoever runs it. State is the whole of
-// it, which lists leave out; Summary is what they show.
+// RunState is a run's progress, as the caller encodes it. State is all of it. Lists read only Summary.
 type RunState struct {
 	Status  string
 	Summary string
@@ -49,11 +48,10 @@ type RunEvent struct {
 	Event []byte
 }
 
-// Runs keeps applies, step by step. What must be known before a step starts is
-// saved with DB.InTx.
+// Runs stores applies after each step. Use DB.InTx for what must be on the disk before a step starts.
 type Runs struct{ db *DB }
 
-// NewRuns is the store of runs in d.
+// NewRuns returns the store of runs in d.
 func NewRuns(d *DB) Runs { return Runs{d} }
 
 // Create stores a new run and returns its ID.
@@ -67,10 +65,11 @@ func (s Runs) Create(ctx context.Context, on Conn, t RunTarget, commit string, s
 	return id, nil
 }
 
-// ErrOvertaken is a run that is gone, or that another saved meanwhile.
+// ErrOvertaken means that a run was deleted, or that another process has saved it meanwhile.
 var ErrOvertaken = errors.New("another process took it over")
 
-// Save replaces the state of a run that was saved so often; ErrOvertaken.
+// Save replaces a run's state. It returns ErrOvertaken unless the run has been saved exactly the given number of
+// times.
 func (s Runs) Save(ctx context.Context, on Conn, id, saves int64, state RunState, at time.Time) error {
 	n, err := new(db.Queries).SaveRun(ctx, on, db.SaveRunParams{
 		ID: id, Saves: saves, Status: state.Status, Summary: state.Summary, State: blob(state.State), UpdatedAt: millis(at),
@@ -84,13 +83,13 @@ func (s Runs) Save(ctx context.Context, on Conn, id, saves int64, state RunState
 	return nil
 }
 
-// Get reads one run; ErrNotFound.
+// Get returns one run, or ErrNotFound.
 func (s Runs) Get(ctx context.Context, id int64) (Run, error) {
 	row, err := new(db.Queries).GetRun(ctx, s.db.Read, id)
 	return run(row, err)
 }
 
-// Newest reads the newest run of a target; ErrNotFound.
+// Newest returns the newest run of a target, or ErrNotFound.
 func (s Runs) Newest(ctx context.Context, t RunTarget) (Run, error) {
 	row, err := new(db.Queries).NewestRun(ctx, s.db.Read, db.NewestRunParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member})
 	return run(row, err)
@@ -106,8 +105,7 @@ func (s Runs) NewestCommits(ctx context.Context, repoKey string) ([]string, erro
 	return commits, nil
 }
 
-// Status reads the status of a run and the number of its last event, 0 for none;
-// ErrNotFound.
+// Status returns a run's status and the number of its last event, which is 0 without any. It may return ErrNotFound.
 func (s Runs) Status(ctx context.Context, id int64) (status string, last int64, err error) {
 	row, err := new(db.Queries).RunStatus(ctx, s.db.Read, id)
 	if err != nil {

@@ -39,8 +39,7 @@ func openSQLite(ctx context.Context, path string) (*DB, error) {
 	return d, nil
 }
 
-// mendable says what to do about a file that is damaged, no database at all, or
-// can't be made.
+// mendable adds advice to the error of a database file that is damaged, is not a database, or cannot be created.
 func mendable(err error) error {
 	found, ok := errors.AsType[*sqlite.Error](err)
 	if !ok {
@@ -55,7 +54,7 @@ func mendable(err error) error {
 	return err
 }
 
-// openBeside opens what works beside the writer.
+// openBeside opens what SQLite needs besides the write connection.
 func (d *DB) openBeside(ctx context.Context, path string) (err error) {
 	d.Read, err = open(path, url.Values{"_pragma": {"busy_timeout(10000)", "query_only(1)"}})
 	if err != nil {

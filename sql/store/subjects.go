@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// SubjectKind is what settle works on.
+// SubjectKind is a kind of thing that the server reconciles.
 type SubjectKind string
 
 // The kinds of subjects.
@@ -26,26 +26,23 @@ type Subject struct {
 	Name    string
 }
 
-// SubjectState is how far settle is behind the facts.
+// SubjectState says whether a subject has changed since it was last reconciled.
 type SubjectState struct {
 	Subject
 	Generation, Settled int64
 	Open                bool
 }
 
-// Subjects counts the facts about what settle works on, so that a fact which
-// arrives while a settle runs is never taken for settled. The queue alone
-// cannot: it drops a job that equals a running one.
+// Subjects counts the changes to each pull request and branch, so that one which arrives during a reconciliation
+// causes another. The job queue alone would drop that second job as a duplicate of the running one.
 type Subjects struct{ db *DB }
 
-// NewSubjects is the store of subjects in d.
+// NewSubjects returns the store of subjects in d.
 func NewSubjects(d *DB) Subjects { return Subjects{d} }
 
-// Raise says that a new fact about s is stored. Call it in the transaction
-// that stores the fact and queues the settle. It returns the new generation, and
-// whether every fact before this one is settled: if not, a settle is queued or
-// running that will find this one too. A subject that was never raised starts
-// open.
+// Raise counts a change to s, in the transaction that stores the change and queues the reconciliation. It returns the
+// new generation, and whether all earlier ones are reconciled. If not, a job is queued or running that will see this
+// one too. A new subject starts open.
 func (s Subjects) Raise(ctx context.Context, on Conn, sub Subject, at time.Time) (generation int64, first bool, err error) {
 	row, err := new(db.Queries).RaiseSubject(ctx, on, db.RaiseSubjectParams{
 		RepoKey: sub.RepoKey, Kind: string(sub.Kind), Name: sub.Name, UpdatedAt: millis(at),
@@ -56,9 +53,8 @@ func (s Subjects) Raise(ctx context.Context, on Conn, sub Subject, at time.Time)
 	return row.Generation, row.SettledGeneration == row.Generation-1, nil
 }
 
-// EndSettle records that a settle saw the generation whole, and reports whether
-// a newer one exists: then settle runs again. Call it in the transaction that
-// stores what settle found and queues the next one.
+// EndSettle records that a generation is reconciled, and reports whether there is a newer one. Call it in the
+// transaction that stores the results and queues the next reconciliation.
 func (s Subjects) EndSettle(ctx context.Context, on Conn, sub Subject, generation int64) (again bool, err error) {
 	newest, err := new(db.Queries).EndSettle(ctx, on, db.EndSettleParams{
 		RepoKey: sub.RepoKey, Kind: string(sub.Kind), Name: sub.Name, Seen: generation,
@@ -70,8 +66,7 @@ func (s Subjects) EndSettle(ctx context.Context, on Conn, sub Subject, generatio
 	return newest > generation, nil
 }
 
-// SetOpen says whether sweeps visit s. Only what a settle read from the forge
-// counts, an event does not.
+// SetOpen sets whether sweeps visit s. Pass what a reconciliation has read from the forge, not what a webhook said.
 func (s Subjects) SetOpen(ctx context.Context, on Conn, sub Subject, open bool) error {
 	err := new(db.Queries).SetSubjectOpen(ctx, on, db.SetSubjectOpenParams{
 		RepoKey: sub.RepoKey, Kind: string(sub.Kind), Name: sub.Name, Open: open,
@@ -82,8 +77,8 @@ func (s Subjects) SetOpen(ctx context.Context, on Conn, sub Subject, open bool) 
 	return nil
 }
 
-// Get reads one subject; ErrNotFound. A settle that asks before it reads the first fact
-// sees that generation whole.
+// Get returns a subject, or ErrNotFound. A reconciliation calls it before it reads anything else, so that it covers
+// the whole generation.
 func (s Subjects) Get(ctx context.Context, sub Subject) (SubjectState, error) {
 	row, err := new(db.Queries).GetSubject(ctx, s.db.Read, db.GetSubjectParams{
 		RepoKey: sub.RepoKey, Kind: string(sub.Kind), Name: sub.Name,
@@ -94,8 +89,8 @@ func (s Subjects) Get(ctx context.Context, sub Subject) (SubjectState, error) {
 	return subject(row), nil
 }
 
-// ToSettle lists what a sweep visits: every open subject, and closed ones whose
-// last facts no settle has seen.
+// ToSettle lists what a sweep visits: every open subject, and the closed ones that have changed since their last
+// reconciliation.
 func (s Subjects) ToSettle(ctx context.Context) ([]SubjectState, error) {
 	rows, err := new(db.Queries).ListSubjectsToSettle(ctx, s.db.Read)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// syncData takes the content of a file to the disk, as SQLite does: without its
-// times, which would cost a second write.
+// syncData flushes a file's content to the disk. Like SQLite, it skips the timestamps, which would cost a second
+// write.
 func syncData(file *os.File) error {
 	for {
 		err := syscall.Fdatasync(int(file.Fd()))

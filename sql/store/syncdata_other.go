@@ -4,5 +4,5 @@ package store
 
 import "os"
 
-// syncData takes the content of a file to the disk.
+// syncData flushes a file's content to the disk.
 func syncData(file *os.File) error { return file.Sync() }

@@ -17,11 +17,13 @@ type unpushedStates struct {
 	commit string
 }
 
-// Keeper returns an engine.Keeper that locks each root whose state the backend rejects during an apply of commit.
-func (at StateLocks) Keeper(commit string) engine.Keeper { return unpushedStates{at, commit} }
+// UnpushedStates locks the roots whose states the driver could not push during an apply of commit.
+func (at StateLocks) UnpushedStates(commit string) engine.UnpushedStates {
+	return unpushedStates{at, commit}
+}
 
-// Keep implements engine.Keeper.
-func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
+// Keep implements engine.UnpushedStates.
+func (k unpushedStates) Keep(ctx context.Context, s engine.UnpushedState) error {
 	machine, err := os.Hostname()
 	if err != nil {
 		return fmt.Errorf("naming this machine: %w", err)
@@ -38,13 +40,13 @@ func (k unpushedStates) Keep(ctx context.Context, s engine.KeptState) error {
 	return nil
 }
 
-// Void implements engine.Keeper.
+// Void implements engine.UnpushedStates.
 func (k unpushedStates) Void(ctx context.Context, id string) (bool, error) {
 	lockRecord, err := k.Read(ctx)
 	return lockRecord.WasReleased(id), err
 }
 
-// Stored implements engine.Keeper.
+// Stored implements engine.UnpushedStates.
 func (k unpushedStates) Stored(ctx context.Context, id string) error {
 	err := k.Update(ctx, "State is stored", func(lockRecord *record.Groups) bool { return lockRecord.End(id) })
 	if err != nil {

@@ -78,7 +78,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "kept state: nobody else is told", function: "SaveErrored",
-		old: "if t.Keeper == nil {\n\t\treturn", new: "if t.Keeper == nil || t.Keeper != nil {\n\t\treturn", killers: "./engine/drivers/terraform", run: "TestAStateThatItsBackendDoesNotTake",
+		old: "if t.UnpushedStates == nil {\n\t\treturn", new: "if t.UnpushedStates == nil || t.UnpushedStates != nil {\n\t\treturn", killers: "./engine/drivers/terraform", run: "TestAStateThatItsBackendDoesNotTake",
 	},
 	{
 		name: "kept state: its mark is gone though it is not stored", function: "checkSaved",

@@ -18,8 +18,8 @@ type Page[T Item] struct {
 // Item is an element of a list.
 type Item interface{ key() key }
 
-// key sorts a list. A cursor is the key of a page's last item, so it has nothing that the caller
-// has not seen, and it works after that item is gone.
+// key returns the item's position in its list. A cursor is the key of a page's last item, so it reveals nothing new to
+// the caller, and still works after that item is gone.
 type key []string
 
 func (r RepositoryRef) key() key { return key{r.Name, r.ID} }
@@ -31,7 +31,7 @@ func (g Gate) key() key          { return append(g.Place.key(), string(g.Kind), 
 // key puts the newest run first.
 func (r Run) key() key { return key{fmt.Sprintf("%019d", math.MaxInt64-r.ID)} }
 
-// keyLengths has the routes of lists.
+// keyLengths has the number of parts in a cursor, for each route that returns a list.
 var keyLengths = map[string]int{
 	Prefix + "/repositories": len(Repository{}.key()),
 	Prefix + "/roots":        len(Root{}.key()),

@@ -23,7 +23,7 @@ type Repository struct {
 	DefaultBranch string `json:"defaultBranch,omitempty"`
 }
 
-// Place is an environment of a repository, or of a member of its workspace.
+// Place is an environment of a repository, or of one of its workspace projects.
 type Place struct {
 	Repository RepositoryRef `json:"repository"`
 	Env        string        `json:"env"`
@@ -210,7 +210,7 @@ type Drift struct {
 	RunID       int64     `json:"runId,omitempty"`
 }
 
-// Rule is a rule in the server's settings.
+// Rule is a central rule, from the server's settings.
 type Rule struct {
 	Name              string   `json:"name"`
 	Requires          string   `json:"requires"`
@@ -225,7 +225,7 @@ type Rule struct {
 	WaivedBy          []string `json:"waivedBy"`
 }
 
-// EnvRules is an environment with the server's rules that select it.
+// EnvRules is an environment with the central rules that select it.
 type EnvRules struct {
 	Repository RepositoryRef `json:"repository"`
 	Env        string        `json:"env"`
@@ -233,7 +233,7 @@ type EnvRules struct {
 	Stopped    string        `json:"stopped,omitempty"`
 }
 
-// Rules is a page of environments under the server's rules.
+// Rules is a page of the environments that central rules select.
 type Rules struct {
 	Page[EnvRules]
 

@@ -18,7 +18,7 @@ type Vendor struct {
 	uses      func(config.CredentialsSet) bool
 	maxLength int // 0 if none is documented
 	noPort    bool
-	// ifPrivate is a way to keep a private address.
+	// ifPrivate is the advice for an operator whose server has a private address.
 	ifPrivate string
 }
 

@@ -26,7 +26,7 @@ type cloud struct {
 	conflicts []string
 }
 
-// cloudsOf returns those of a set's roles, with their files in dir.
+// cloudsOf returns the clouds in which a credential set has roles. Their files are in dir.
 func cloudsOf(s config.CredentialsSet, kind stage.CredentialKind, dir string) (clouds []cloud) {
 	if file := filepath.Join(dir, "aws"); s.AWSRole != "" {
 		clouds = append(clouds, cloud{

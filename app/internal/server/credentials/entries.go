@@ -14,7 +14,8 @@ func EntryOf(e config.Credentials) snippet.Entry {
 	return snippet.Entry{Repository: e.Repository, Env: e.Env, Name: e.Name, Roots: e.Roots, Owners: e.Owners}
 }
 
-// FromSetup reports whether the setup page stored an entry. One in the file would replace both of its sets.
+// FromSetup reports whether the setup page stored an entry. An entry in the settings file would replace both its plan
+// and its apply credentials.
 func FromSetup(c *config.Config, e config.Credentials) bool {
 	return e.Name == "" && slices.ContainsFunc(c.StoredKeys(), func(key string) bool {
 		name, isEntry := strings.CutPrefix(key, "credentials of ")
@@ -30,7 +31,7 @@ func AWSSettings(file snippet.Server, e snippet.Entry) string {
 	if file != "" {
 		file = snippet.Server(path.Base(string(file))) // the Terraform may be committed
 	}
-	// No name in the entry has a NUL.
+	// The placeholder is safe, because no name in the entry has a NUL.
 	role := func(phase string) snippet.Field { return snippet.Set(phase+".awsRole", snippet.Text("\x00"+phase)) }
 	block := escapeHCL(file.Credentials(e.With(role("plan"), role("apply"))).YAML())
 	block = strings.NewReplacer(`"\u0000plan"`, `${aws_iam_role.chant["plan"].arn}`, `"\u0000apply"`, `${aws_iam_role.chant["apply"].arn}`).Replace(block)

@@ -29,7 +29,7 @@ type login struct {
 	vault  *vault
 }
 
-// Login adds a set's roles to its own variables, and renews their tokens until done is called.
+// Login returns a credential set's variables with those of its roles, and renews their tokens until done is called.
 func (i *Issuer) Login(ctx context.Context, set config.CredentialsSet, a stage.Access, own []string) (pairs []string, done func(), err error) {
 	l := &login{Issuer: i, access: a, set: set}
 	l.dir, err = tokenDir(a)
@@ -131,7 +131,8 @@ func (l *login) renew(ctx context.Context) {
 	}
 }
 
-// overwrite never replaces or empties the file, because a sandbox shares that very file with its readers.
+// overwrite writes in place without emptying the file, because the sandbox has that very file mounted and may be
+// reading it.
 func overwrite(name string, content []byte) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|unix.O_NOFOLLOW, 0o600)
 	if err != nil {

@@ -49,7 +49,7 @@ func loginToVault(ctx context.Context, pairs []string, role, token string) (_ *v
 }
 
 // renew extends the token's lifetime, and does nothing on a nil receiver. The token is never revoked, because a saved
-// plan may hold its leases.
+// plan may hold secrets that would expire with it.
 func (v *vault) renew(ctx context.Context) (err error) {
 	if v != nil && v.auth.Renewable {
 		_, err = v.post(ctx, "token/renew-self", map[string]string{})

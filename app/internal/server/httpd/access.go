@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// viewer is the client of one request. Handlers get it only from allow.
+// viewer is who has sent a request. Handlers get it only from allow.
 type viewer struct {
 	operator    bool          // sent pages.token, or is on loopback of a server without sign-in
 	user        *signin.User  // nil if not signed in
@@ -53,8 +53,8 @@ func (v *viewer) reads(repoKey string) bool {
 	return v.operator || v.permissions[repoKey] == forges.Read || v.writes(repoKey)
 }
 
-// readsLogs needs more than reads: a log has whatever a provisioner or a hook printed, and every
-// account may read a public repository.
+// readsLogs reports whether the viewer may read logs, which needs more than read access. A log has whatever a
+// provisioner or a hook printed, and every account may read a public repository.
 func (v *viewer) readsLogs(repoKey string) bool { return v.operator || v.writes(repoKey) }
 
 // writes decides whether buttons are shown, but a press asks the forge again.
@@ -88,7 +88,7 @@ type access struct {
 	signIn      *signin.Service
 }
 
-// allow is the only way into a protected page. The API has allowCall.
+// allow runs an access check. Every protected page goes through it, as every API route goes through allowCall.
 func (a *access) allow(check accessCheck, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := a.authorize(r, check)
@@ -131,7 +131,7 @@ func operatorOnly(_ *http.Request, v *viewer) error {
 // listTimeout limits how long a list waits for the forge.
 const listTimeout = 15 * time.Second
 
-// filtered is the check of a list. Its handler must leave out what viewer.reads denies.
+// filtered is the access check of a list. Its handler must leave out what viewer.reads denies.
 func (a *access) filtered(r *http.Request, v *viewer) error {
 	if !v.hasAccount() {
 		return nil
@@ -172,7 +172,7 @@ func (a *access) permission(ctx context.Context, v *viewer, repo store.Repo) (fo
 	return a.permissions.Of(ctx, v.user, repo.Repo)
 }
 
-// readerOf is the check of a route about one repository. Data of no known repository is for operators.
+// readerOf is the access check of a route about one repository. Only operators may see data of an unknown repository.
 func (a *access) readerOf(repoKey func(*http.Request) (string, error)) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		if !v.hasAccount() {
@@ -186,7 +186,7 @@ func (a *access) readerOf(repoKey func(*http.Request) (string, error)) accessChe
 	}
 }
 
-// logReader is the check of a route that serves only a log.
+// logReader is the access check of a route that serves only a log.
 func (a *access) logReader(r *http.Request, v *viewer) error {
 	if v.operator {
 		return nil

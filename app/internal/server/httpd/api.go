@@ -97,7 +97,7 @@ func sendJSON[T any](w http.ResponseWriter, status int, body T) {
 	fmt.Fprintf(w, "%s\n", text)
 }
 
-// failCall never sends the text of a fault, which may name a repository.
+// failCall sends an error response. It hides the text of an internal error, which may name a repository.
 func (h *apiHandlers) failCall(w http.ResponseWriter, r *http.Request, err error) {
 	send := func(status int, code, message string) {
 		if status == http.StatusUnauthorized {

@@ -24,7 +24,8 @@ func (h *apiHandlers) allowCall(r *http.Request, q *api.Query, check accessCheck
 	return r.WithContext(context.WithValue(r.Context(), viewerKey{}, v)), check(r, v)
 }
 
-// identify ignores sessions. A token counts even on loopback, where its sender could do without one.
+// identify finds the caller of the API by its token, and ignores session cookies. It checks a token even on loopback,
+// where none is needed.
 func (h *apiHandlers) identify(r *http.Request, host string, v *viewer) error {
 	header := r.Header.Get("Authorization")
 	scheme, secret, _ := strings.Cut(header, " ")
@@ -65,7 +66,8 @@ func (h *apiHandlers) narrow(r *http.Request, v *viewer, q *api.Query) ([]store.
 	return repos, err
 }
 
-// selected is the check of a list. Unlike filtered, it fails if the forge does not answer: a program would not notice a gap.
+// selected is the access check of an API list. Unlike filtered, it fails if the forge does not answer, because a
+// program would not notice missing items.
 func (h *apiHandlers) selected(q *api.Query) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		repos, err := h.narrow(r, v, q)
@@ -97,9 +99,9 @@ func (h *apiHandlers) selectedRun(q *api.Query) accessCheck {
 	}
 }
 
-// concealed makes a refusal the same for what is unknown and what is unreadable. Only the latter
-// makes a check ask the forge, so an outage or a rate limit would tell them apart. Before either is
-// refused, the forge must therefore answer for every repository.
+// concealed gives the same refusal for an unknown repository as for an unreadable one. Only the latter needs the
+// forge, so an outage or a rate limit would tell them apart. It therefore asks the forge about every repository before
+// it refuses either.
 func (h *apiHandlers) concealed(check accessCheck) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		err := check(r, v)

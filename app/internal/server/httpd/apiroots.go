@@ -41,7 +41,8 @@ func (h *apiHandlers) apiRoots(r *http.Request, q *api.Query) (api.Roots, error)
 	return page, nil
 }
 
-// addRoots fails if nothing of a repository could be read. A deleted one is only a problem, or the list would fail for good.
+// addRoots fails if nothing of a repository could be read. A deleted repository is only listed as a problem, or the
+// list would always fail.
 func (h *apiHandlers) addRoots(r *http.Request, q *api.Query, page *api.Roots, repo repoRoots) error {
 	ref := apiRef(repo.stored)
 	if repo.err != nil && !errors.Is(repo.err, forges.ErrNotFound) {

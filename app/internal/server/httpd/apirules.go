@@ -16,7 +16,8 @@ import (
 
 var errRulesUnread = errors.New("cannot read the rules")
 
-// apiRules fetches each repository that is under a rule, so it reads only as many as fill the page.
+// apiRules lists the environments under central rules. It has to fetch each repository, so it reads only as many as
+// fill the page.
 func (h *apiHandlers) apiRules(r *http.Request, q *api.Query) (api.Rules, error) {
 	page := api.Rules{Page: api.PageOf[api.EnvRules](q, nil), Problems: []api.Problem{}}
 	repos, reposErr := h.catalog.readableRepos(r)
@@ -48,7 +49,7 @@ func (h *apiHandlers) apiRules(r *http.Request, q *api.Query) (api.Rules, error)
 	return page, nil
 }
 
-// rulesOf reports a deleted repository only as a problem, or the list would fail for good.
+// rulesOf lists a deleted repository as a problem instead of failing, or the list would always fail.
 func (rr *rootReader) rulesOf(ctx context.Context, repo store.Repo, branches []string) (inventory.Repo, error) {
 	read, err := rr.inventory.ReadRules(ctx, repo.Key(), branches)
 	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil { // not found: no longer served

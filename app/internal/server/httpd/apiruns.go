@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// apiRuns does not use readable, whose position can be the ID of a run that the viewer cannot read.
+// apiRuns lists runs. It pages without readable, whose cursor could reveal the ID of a run that the viewer may not
+// see.
 func (h *apiHandlers) apiRuns(r *http.Request, q *api.Query) (api.Page[api.Run], error) {
 	repos, reposErr := h.catalog.reposByKey(r.Context())
 	latest, err := h.catalog.allNewestRuns(r)

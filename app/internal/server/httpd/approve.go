@@ -19,7 +19,7 @@ func (s shownRun) addPlans(page *pages.Run, o offered) {
 			continue
 		}
 		if g.PlanURL == s.plan(0) {
-			page.Named = nil // the gate has the same
+			page.Named = nil // the gate lists the same resources
 		}
 		o.gate(g, "")
 	}

@@ -19,8 +19,8 @@ const (
 	needsOther  = "This plan waits for someone else's approval."
 )
 
-// audience is whose approval a gate waits for, by what is stored. Lists use it, because Server.Offers
-// makes several requests to the forge for each gate.
+// audience is who may approve a gate, according to stored data. Lists use it, because Server.Offers makes several
+// requests to the forge for each gate.
 type audience struct {
 	// approvers has logins and teams. Without any, every writer may approve.
 	approvers []string
@@ -32,7 +32,7 @@ func audienceOfRow(row note.Row) audience {
 	return audience{approvers: strings.Fields(row.Approvers), excluded: strings.Fields(row.Authors + " " + row.ApprovedBy)}
 }
 
-// audience returns that of the run's closed gate with a name.
+// audience returns who may approve the run's closed gate with a name.
 func (s shownRun) audience(closed []applying.GatedPlan, name string) audience {
 	words := wording(s.repo.Instance)
 	who := audience{approvers: words.names(gate.Approvers{Env: s.a.Policy.Env}.Common())}
@@ -84,7 +84,8 @@ func (a *access) mayApprove(r *http.Request, repo store.Repo, who audience) bool
 	})
 }
 
-// address fits a gate to the viewer's account, and reports whether they can approve in some way. A reader cannot.
+// address adapts a gate's buttons and commands to the viewer's account, and reports whether they can approve it. A
+// user with only read access cannot.
 func (v *viewer) address(repo store.Repo, g *pages.Gate) (canApprove bool) {
 	if v.user == nil {
 		return true

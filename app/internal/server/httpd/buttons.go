@@ -120,7 +120,8 @@ func (h *buttons) press(w http.ResponseWriter, r *http.Request, repo store.Repo,
 	http.Redirect(w, r, back.String(), http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
 }
 
-// readForm completes a press, or says what its form lacks. An incomplete press would be another button's.
+// readForm fills in a button press from its form, or says which field is missing. Without that field, it would look
+// like the press of another button.
 func readForm(r *http.Request, action string, p *commands.Press) (problem string) {
 	const noEnv = "The form does not name an environment. Reload the page and try again."
 	valid := true

@@ -28,17 +28,16 @@ func (c *catalog) readableRepos(r *http.Request) ([]store.Repo, error) {
 	return c.served(r.Context(), repos)
 }
 
-// mostTargets is how many repositories, envs and projects the first page shows.
+// mostTargets limits the environments that the overview shows, over all repositories and workspace projects.
 const mostTargets = 1000
 
-// newestRuns are the newest runs, one a target.
+// newestRuns returns the newest run of each environment and workspace project.
 func (c *catalog) newestRuns(r *http.Request) ([]storage.ListedRun, error) {
 	runs, err := c.facts.NewestRuns(r.Context(), mostTargets)
 	return slices.DeleteFunc(runs, func(run storage.ListedRun) bool { return !viewerOf(r).reads(run.RepoKey) }), err
 }
 
-// askedRun is the run that a request is about, as it is listed and as it is kept, and
-// its repository.
+// askedRun returns the run that a request names, as a database row and decoded, and its repository.
 func (c *catalog) askedRun(r *http.Request) (row store.Run, kept hosting.Run, repo store.Repo, err error) {
 	id, err := pathID(r)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// ruled lists the server's rules for a repository's page.
+// ruled lists the central rules for a repository's page.
 func (w wording) ruled(envs []inventory.Ruled) (all []pages.Ruled) {
 	for _, env := range envs {
 		shown := pages.Ruled{Env: env.Env, Stopped: env.Stopped}

@@ -33,7 +33,7 @@ func withChanges(verdict, status string, roots changelog.Roots, words wording) s
 	return joinKnown(". This run ", verdict, words.text(roots.String()))
 }
 
-// statusWith is for a list that has no room for a verdict.
+// statusWith adds to a status that the run has partly applied, for a list with no room for a verdict.
 func statusWith(status string, roots changelog.Roots) string {
 	switch {
 	case len(roots) == 0:

@@ -63,7 +63,7 @@ func isDay(text string) bool {
 	return err == nil
 }
 
-// needed is how many of the newest lines decide what the page shows. Any line may have its words.
+// needed is how many of the newest changes must be read to fill the page. A search for words has to read all.
 func (f changeFilter) needed() int {
 	if len(f.words) > 0 || f.page > math.MaxInt/pageSize {
 		return math.MaxInt
@@ -71,8 +71,8 @@ func (f changeFilter) needed() int {
 	return f.page * pageSize
 }
 
-// besides returns the words that are not whole words of some labels. A label is chant's own text, so a part of it
-// says nothing about a row: "app" is not in "applied".
+// besides returns the search words that are not whole words of some labels. A part of a label must not match: "app" is
+// not in "applied".
 func (f filter) besides(labels ...string) filter {
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",.;:()`\"", r) }
 	return lists.Without(f, strings.FieldsFunc(strings.ToLower(strings.Join(labels, " ")), isSeparator))

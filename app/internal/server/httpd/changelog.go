@@ -32,7 +32,7 @@ type changeLog struct {
 	refusal string
 }
 
-// loggedChange is a line with what the database adds to it.
+// loggedChange is a change from the ledger, with its pull request from the database.
 type loggedChange struct {
 	changelog.Line
 

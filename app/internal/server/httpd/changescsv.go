@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// changeColumns end with the two that a warning fills.
+// changeColumns are the columns of the CSV file. A warning's row fills only the last two.
 var changeColumns = []string{
 	"started", "repository", "environment", "project", "root", "address", "action", "source", "pull_request", "title", "url",
 	"written_by", "approved_by", "commit", "run_finished", "result", "remark",

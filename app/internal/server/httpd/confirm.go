@@ -6,7 +6,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/pages"
 )
 
-// requested is the action that the address names. Anyone can share or revisit an address, so this only keeps a page updating.
+// requested returns the action that the URL says was pressed. Anyone can share or revisit a URL, so it is only used to
+// keep the page refreshing.
 func requested(r *http.Request) string { return r.URL.Query().Get("requested") }
 
 // takePress returns the action of the button that has just led this browser to a page, or "". It does so once.

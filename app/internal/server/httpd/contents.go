@@ -28,7 +28,8 @@ func listResources(f changelog.ResourceFacts) (all []changelog.ManagedResource, 
 	return changelog.ManagedResources(f)
 }
 
-// addResources adds those that the request asks for. links must have their pull requests, and be filled.
+// addResources adds the page of resources that the request asks for. links must already have their pull requests
+// loaded.
 func addResources(r *http.Request, page *pages.Root, all []changelog.ManagedResource, repo store.Repo, links pullLinks) {
 	words := filterOf(r)
 	forge := wording(repo.Instance)
@@ -69,7 +70,7 @@ func addResources(r *http.Request, page *pages.Root, all []changelog.ManagedReso
 	}
 }
 
-// lastChange returns a row without its resource. c may be nil.
+// lastChange returns a resource's row with only its last change filled in. c may be nil.
 func lastChange(c *changelog.ResourceChange, repo store.Repo, links pullLinks) pages.RootResource {
 	if c == nil {
 		return pages.RootResource{}

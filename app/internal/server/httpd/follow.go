@@ -13,19 +13,18 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Ticks is a clock that says when followers are told what happened since, and
-// how it is stopped. A browser gets one update a tick at most.
+// Ticks starts a ticker that paces the live updates of a run's page. It also returns the function that stops it.
 type Ticks func() (ticks <-chan time.Time, stop func())
 
-// EverySecond is the clock of a server.
+// EverySecond is the Ticks of a real server.
 func EverySecond() (ticks <-chan time.Time, stop func()) {
 	t := time.NewTicker(time.Second)
 	return t.C, t.Stop
 }
 
 const (
-	// quiet is after how many ticks without news a line is sent that says nothing,
-	// so that no proxy takes the stream for dead.
+	// quiet is the number of ticks without events after which a keep-alive line is sent, so that no proxy closes the
+	// stream.
 	quiet = 15
 	// batch is how many events one update holds; a run of 200 members has 1,200.
 	batch = 500
@@ -33,8 +32,8 @@ const (
 	patience = 10 * time.Second
 )
 
-// story tells what happened in a run behind the event of a number, and whether the
-// run is over: what it ended with is then among its events.
+// story returns a run's events after a sequence number, and whether the run has ended. If so, they include its last
+// event.
 type story func(r *http.Request, after int64) (news []store.RunEvent, over bool, err error)
 
 // eventStreams sends a run's progress to the browsers that show it.
@@ -45,11 +44,9 @@ type eventStreams struct {
 	ticks   Ticks
 }
 
-// follow streams the events of a run as server-sent events: each update is an
-// event "progress" with the progress events, a JSON object a line,
-// numbered by the last of them, so that a browser that comes back goes on behind
-// Last-Event-ID. Once the run is over an event "end" follows; a browser that asks
-// again is told 204, which tells it to stop. The stream ends when check no longer passes.
+// follow streams a run as server-sent events. Each "progress" event has one JSON object a line, and the ID of the last
+// of them, so that a browser can resume with Last-Event-ID. An "end" event follows when the run is over, and a further
+// request gets 204, which stops the browser from reconnecting. The stream also ends when check no longer passes.
 func (h *eventStreams) follow(check accessCheck, told story) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		f := &follower{streams: h, check: check, story: told, after: followedTo(r), out: w, control: http.NewResponseController(w)}
@@ -68,7 +65,7 @@ func (h *eventStreams) follow(check accessCheck, told story) http.HandlerFunc {
 		}
 		w.Header().Set("Content-Type", "text/event-stream")
 		w.Header().Set("Cache-Control", "no-store")
-		w.Header().Set("X-Accel-Buffering", "no") // a proxy that collects it would show it at the end
+		w.Header().Set("X-Accel-Buffering", "no") // a buffering proxy would hold the events until the end
 		_ = f.control.SetReadDeadline(time.Time{})
 		if f.send([]byte("retry: 2000\n\n")) != nil {
 			return
@@ -136,7 +133,7 @@ func (f *follower) run(r *http.Request, news []store.RunEvent, over bool) {
 	}
 }
 
-// look reads what happened since.
+// look reads the events that have not been sent.
 func (f *follower) look(r *http.Request) (news []store.RunEvent, over bool, err error) {
 	news, over, err = f.story(r, f.after)
 	if len(news) > 0 {
@@ -145,8 +142,8 @@ func (f *follower) look(r *http.Request) (news []store.RunEvent, over bool, err 
 	return news, over, err
 }
 
-// ofRun is the story of a run of this server. The run is read first: what it ended
-// with is then among the events.
+// ofRun returns the story of one of this server's runs. It reads the status before the events, so that an ended run
+// has all of them.
 func (c *catalog) ofRun(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
 	id, err := pathID(r)
 	if err != nil {
@@ -160,7 +157,7 @@ func (c *catalog) ofRun(r *http.Request, after int64) (news []store.RunEvent, ov
 	return news, status != string(hosting.RunRunning), err
 }
 
-// progress is one update, empty when nothing happened.
+// progress formats one update. It is empty if there are no events.
 func progress(news []store.RunEvent, seq int64) []byte {
 	if len(news) == 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/pages"
 )
 
-// inEnv asks for the offers about an environment.
+// inEnv builds the query for the buttons of an environment.
 func inEnv(env string) commands.Press {
 	return commands.Press{Freeze: commands.Freeze{Env: env}}
 }

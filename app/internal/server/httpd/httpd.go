@@ -1,5 +1,5 @@
-// Package httpd serves what the outside reaches: the webhook endpoint, health,
-// the pages and the JSON API. routes.go lists the pages and their handlers, and access.go decides who may see what.
+// Package httpd is the server's HTTP interface: webhooks, health checks, the pages and the JSON API. routes.go lists
+// the pages and their handlers, and access.go decides who may see what.
 package httpd
 
 import (
@@ -42,12 +42,12 @@ type Server struct {
 	// Ready reports why the server cannot work, nil when it can.
 	Ready func(context.Context) error
 	Log   *slog.Logger
-	// ReportsToken lets runs that go on elsewhere report here; empty: none may.
+	// ReportsToken lets runs on other machines report their progress here. If it is empty, none may.
 	ReportsToken []byte
 	Reports      store.Reports
-	// Ticks paces what followers of a run are sent.
+	// Ticks paces the live updates of a run's page.
 	Ticks Ticks
-	// Closing is closed when the server stops, so that no follower holds it up.
+	// Closing is closed when the server stops, to end the streams of live updates.
 	Closing <-chan struct{}
 	// SignIn is nil if no forge has an OAuth client. Otherwise Permissions and Press must be set too.
 	SignIn      *signin.Service
@@ -70,11 +70,10 @@ type Server struct {
 	API *api.Options
 }
 
-// Listed is one repository of the configuration, and what came of asking the
-// forge for it last.
+// Listed is a repository in the settings, with the result of the last attempt to find it on the forge.
 type Listed struct {
 	Name  string // as it is listed
-	Key   string // what the name resolved to last; empty before it ever did
+	Key   string // of the repository that the name last resolved to, or ""
 	Asked bool   // since the server started
 	Err   error
 	// Conflict says what the operator must decide, because another repository has taken the name.

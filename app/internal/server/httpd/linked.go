@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// checkLink refuses a link that was made for the plan or run of another commit, which had the same number in a lost database.
+// checkLink refuses a link whose commit is not that of the plan or run. After a database was lost, an old link's ID
+// can belong to another one.
 func checkLink(r *http.Request, commit string) error {
 	if !strings.HasPrefix(commit, r.URL.Query().Get(hosting.CommitParameter)) {
 		return store.ErrNotFound

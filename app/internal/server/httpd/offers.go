@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// offered is what the viewer can do on one page, whose buttons post to addresses below path.
+// offered has the buttons that the viewer can use on one page. They post to URLs below path.
 type offered struct {
 	commands.Offers
 

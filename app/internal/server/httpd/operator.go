@@ -13,7 +13,8 @@ import (
 // TokenFile is the file in the state directory that has the operator's token, if the server has generated it.
 const TokenFile = "pages.token"
 
-// whereTokenIs names no path of the server, because anyone can get this answer.
+// whereTokenIs tells an operator where to find the token. It names no path of the server, because anyone can get this
+// answer.
 const whereTokenIs = "The operator has it in the settings, or else in the file " + TokenFile + " in the server's state directory. " +
 	"If it came from the setup page, run chant setup to get a new one."
 
@@ -34,7 +35,8 @@ func (a *access) authorised(r *http.Request) bool {
 	return subtle.ConstantTimeCompare([]byte(given), a.pagesToken) == 1
 }
 
-// isLocal rules out DNS rebinding, and a proxy or a tunnel that externalUrl does not mention.
+// isLocal reports whether a request comes from this machine. It rules out DNS rebinding, and a proxy or a tunnel that
+// externalUrl does not mention.
 func isLocal(r *http.Request) bool {
 	proxyHeaders := []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
 	forwarded := slices.ContainsFunc(proxyHeaders, func(name string) bool { return len(r.Header.Values(name)) > 0 })
@@ -62,7 +64,7 @@ func (a *access) askForToken(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// addPagesToken names no path of the server either.
+// addPagesToken tells an operator to set a token. Anyone can get this answer, so it names no path of the server.
 func addPagesToken() string {
 	var file snippet.Server
 	return file.Block(snippet.Set("pages.token", file.Secret("pages.token"))).Add()

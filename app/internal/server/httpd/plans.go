@@ -69,7 +69,7 @@ func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) 
 	return n, passes[n], nil
 }
 
-// passPlan is the plan of one pass of a run: 0 the main one, the others in order.
+// passPlan returns the plan of one pass of a run. Pass 0 is the first plan, and later passes plan some roots again.
 func (h *runPages) passPlan(r *http.Request) (pages.Page, error) {
 	row, kept, repo, err := h.catalog.runToShow(r)
 	if err != nil {

@@ -28,7 +28,7 @@ func (l pullLinks) to(repo store.Repo, numbers ...int) (links []*pages.PullLink)
 	return links
 }
 
-// fill completes the links that to has returned.
+// fill loads the title and author of every link that has been handed out.
 func (l pullLinks) fill(ctx context.Context, f *storage.Facts) error {
 	all, err := f.PullStates(ctx, slices.Collect(maps.Keys(l)))
 	for key, states := range all {

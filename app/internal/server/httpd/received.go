@@ -31,7 +31,7 @@ func (h *historyPages) deliveries(r *http.Request) (pages.Page, error) {
 	return page, nil
 }
 
-// before is where a list goes on, 0 for its beginning.
+// before returns the ID from which a list continues, or 0 for its first page.
 func before(r *http.Request) int64 {
 	id, _ := strconv.ParseInt(r.URL.Query().Get("before"), 10, 64)
 	return id
@@ -58,11 +58,11 @@ func deliveryStatus(s store.DeliveryState) string {
 	return string(s)
 }
 
-// maxBody is how much of a body a page shows, in bytes.
+// maxBody is how many bytes of a webhook's body a page shows.
 const maxBody = 64 << 10
 
-// delivery shows one with the headers and the body that were kept. Its page hides
-// what looks like a secret, as every page does.
+// delivery shows a webhook delivery with its stored headers and body. Like every page, it hides what looks like a
+// secret.
 func (h *historyPages) delivery(r *http.Request) (pages.Page, error) {
 	id, err := pathID(r)
 	if err != nil {
@@ -85,9 +85,8 @@ func (h *historyPages) delivery(r *http.Request) (pages.Page, error) {
 	return page, nil
 }
 
-// bodyText is a body to read, a value a line where it is JSON, and how many bytes
-// are left out. It is cut at the end of a line: what hides a secret may not know
-// half of one.
+// bodyText formats a webhook's body, and returns how many bytes it leaves out. It cuts at the end of a line, because
+// redaction may not recognize half of a secret.
 func bodyText(body []byte) (text string, leftOut int) {
 	var lines bytes.Buffer
 	if json.Indent(&lines, body, "", "  ") != nil {

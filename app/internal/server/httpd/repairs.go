@@ -72,7 +72,8 @@ func (gr *gateReader) askedRepair(r *http.Request) (shownRepair, error) {
 	return shownRepair{}, store.ErrNotFound
 }
 
-// repair updates itself only after a press, because a new plan would replace the one that is being read.
+// repair serves the page of a repair. It refreshes only after a button press, because a new plan would replace the one
+// that is being read.
 func (h *runPages) repair(r *http.Request) (pages.Page, error) {
 	shown, err := h.waits.askedRepair(r)
 	if err != nil {

@@ -29,8 +29,7 @@ type reportReceiver struct {
 	reportsToken []byte
 }
 
-// takeReport is POST /api/v1/reports: it stores what a run that goes on elsewhere
-// tells of itself. Only pages read it.
+// takeReport handles POST /api/v1/reports. It stores the progress of a run on another machine, which only pages read.
 func (h *reportReceiver) takeReport(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if subtle.ConstantTimeCompare([]byte(given), h.reportsToken) != 1 {
@@ -103,7 +102,7 @@ func (c *catalog) reportedLines(r *http.Request) ([]pages.RunLine, error) {
 	return lines, nil
 }
 
-// reported is the page of a run that went on elsewhere.
+// reported serves the page of a run on another machine.
 func (h *runPages) reported(r *http.Request) (pages.Page, error) {
 	row, b, err := h.catalog.report(r)
 	if err != nil {
@@ -151,7 +150,7 @@ func (c *catalog) report(r *http.Request) (store.Report, reports.Body, error) {
 	return row, b, nil
 }
 
-// ofReport is the story of a run that goes on elsewhere, as far as it was reported.
+// ofReport returns the story of a run on another machine, as far as it was reported.
 func (c *catalog) ofReport(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
 	row, b, err := c.report(r)
 	if err != nil {

@@ -25,7 +25,8 @@ import (
 // Limits of a repository's page.
 const (
 	recentPulls = 10
-	// recentNumbers is how many numbers are searched for those. Issues and closed pull requests have some.
+	// recentNumbers is how many of the highest numbers are searched for recent pull requests. Issues and closed pull
+	// requests use up some.
 	recentNumbers = 200
 	maxTroubles   = 20
 )

@@ -75,7 +75,7 @@ func (h *runPages) readApplyLog(ctx context.Context, key string, row store.Run, 
 			continue
 		}
 		if m := passes.Member(name); m != nil && m.Status == run.Applied {
-			step.HeadSize = 0 // its status says what the head would
+			step.HeadSize = 0 // the step's status already says what the start of its log would
 		}
 		names[step.ID] = name
 		own = append(own, step)

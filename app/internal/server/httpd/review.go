@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// hasSignIn reports whether a repository's users can press buttons.
+// hasSignIn reports whether a repository's users can sign in, which buttons need.
 func (gr *gateReader) hasSignIn(repo store.Repo) bool {
 	return gr.signIn != nil && slices.ContainsFunc(gr.signIn.Providers, func(p signin.Provider) bool { return p.Instance == repo.Instance })
 }

@@ -173,7 +173,7 @@ func (l pullLinks) toChanges(repo store.Repo, known auditing.Root) {
 	}
 }
 
-// addHistory adds the changes that the request asks for. links must have their pull requests, and be filled.
+// addHistory adds the page of changes that the request asks for. links must already have their pull requests loaded.
 func addHistory(r *http.Request, page *pages.Root, known auditing.Root, repo store.Repo, runs []storage.ListedRun, links pullLinks) {
 	words, asked := wording(repo.Instance), filterOf(r)
 	history := known.Changes

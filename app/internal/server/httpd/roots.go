@@ -27,7 +27,7 @@ type repoRoots struct {
 	stored store.Repo
 	runs   map[inventory.Place]storage.ListedRun
 	drift  []storage.Drift
-	// standings has those of each place's roots, in their order.
+	// standings has the status of each environment's roots, in their order.
 	standings map[inventory.Place][]rootStanding
 	// err is why nothing could be read. Problems then has a line without its text.
 	err error

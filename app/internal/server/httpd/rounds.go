@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// shownRun is one run as pages show its gates. url is its page, "" on that page.
+// shownRun is a run whose gates a page shows. url is the run's own page, or "" when that is being shown.
 type shownRun struct {
 	row   store.Run
 	repo  store.Repo
@@ -29,7 +29,7 @@ type shownRun struct {
 	hasButtons bool
 }
 
-// gate is the apply's own, without its offer.
+// gate returns the run's first gate, without the command that approves it.
 func (s shownRun) gate() pages.Gate {
 	weight := pages.WeightOf(s.a.Report.ChangeSet)
 	g := pages.Gate{
@@ -57,7 +57,7 @@ func (s shownRun) needs(name string) []pages.Need {
 	return nil
 }
 
-// plan is the page of the plan of a pass, the main one first.
+// plan returns the URL of the plan of a pass. Pass 0 is the run's first plan.
 func (s shownRun) plan(pass int) string {
 	if s.a.Set == nil {
 		return ""
@@ -84,7 +84,7 @@ func changesIn(p *applying.Pass) *pages.Plan {
 	return plan
 }
 
-// offer gives a gate the line that its run has stored, if any, and what the plan at the gate destroys and runs.
+// offer adds to a gate its stored approve command, if any, and what its plan destroys and runs.
 func (s shownRun) offer(g *pages.Gate, stored string, at applying.GatedPlan) {
 	var line report.Line
 	for _, c := range command.Parse(stored, "").Commands {
@@ -106,7 +106,7 @@ func namedIn(o note.Offer) (all []pages.Named) {
 	return all
 }
 
-// later is the gate of a round or a wave, with the plan that it binds.
+// later returns the gate of a round or a wave, with the plan that it approves.
 func (s shownRun) later(name, digest, approve string) pages.Gate {
 	g := s.gate()
 	g.Name, g.Digest, g.Weight, g.PlanURL, g.Needs = name, digest, nil, "", s.needs(name)
@@ -140,8 +140,8 @@ func (s shownRun) pullsOf(plan *planning.PlanSet) []*pages.PullLink {
 	return own
 }
 
-// rounds are the rounds of an apply, with what its members read. One that waits has
-// the line to copy, unless a later run decided since.
+// rounds returns the rounds of an apply, with the outputs that their members read. A waiting round has an approve
+// command, unless a later run has decided it.
 func (s shownRun) rounds(decided bool) []pages.Round {
 	var out []pages.Round
 	for _, r := range s.rep.Rounds {
@@ -190,8 +190,8 @@ func (s shownRun) waits() []pages.Gate {
 	return out
 }
 
-// reportedRounds are those of a run that went on elsewhere. What is said from there is
-// nothing to approve by, so it has no line to copy.
+// reportedRounds returns the rounds of a run on another machine. Its report is not trusted for approvals, so they have
+// no approve command.
 func reportedRounds(rep report.Report) []pages.Round {
 	var out []pages.Round
 	for _, r := range rep.Rounds {

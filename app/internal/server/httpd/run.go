@@ -104,8 +104,7 @@ func (h *runPages) addProgress(r *http.Request, page *pages.Run, shown shownRun)
 	return nil
 }
 
-// markRunning says in a report's rows which members run now, which a report has no
-// word for.
+// markRunning marks the members that are running now, for which a report has no status.
 func markRunning(rep report.Report, passes run.Passes) {
 	for i, row := range rep.Members {
 		if m := passes.Member(row.Member); m != nil && m.Status == run.Running {
@@ -114,11 +113,10 @@ func markRunning(rep report.Report, passes run.Passes) {
 	}
 }
 
-// lookAgain is after how many seconds the page of a run that waits for a person looks
-// whether it went on.
+// lookAgain is the number of seconds between refreshes of a page that waits for a user.
 const lookAgain = 15
 
-// heldReads are what held members read that no round says.
+// heldReads returns the changed outputs that held members read, apart from those that a round shows.
 func heldReads(a *applying.Apply) []pages.Read {
 	asked, passes := map[string]bool{}, a.Passes()
 	for _, round := range a.Report.Rounds {
@@ -148,7 +146,7 @@ func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, ke
 	}
 	decided := newest.ID != shown.row.ID
 	switch {
-	case decided && page.Message != rep.Message: // it goes on in another one
+	case decided && page.Message != rep.Message: // the apply continues in a later run
 		page.Message, page.LaterURL = strings.TrimSpace(rep.Message+"\n\nThere is a later run of this environment."), runURL(newest.ID)
 	case page.Message != rep.Message:
 		page.Refresh, page.Every = lookAgain, lookAgain
@@ -223,8 +221,7 @@ func (h *runPages) runLog(r *http.Request, page *pages.Run, id int64) (last int6
 	return last, nil
 }
 
-// eventText is an event in words, "" for one that says nothing a person would
-// miss.
+// eventText describes an event, or returns "" for one that is not worth showing.
 func eventText(e run.Event) string {
 	switch e.Type {
 	case "wave-start":

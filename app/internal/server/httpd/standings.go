@@ -16,14 +16,15 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// rootStanding is that of a root, with the running apply that has it.
+// rootStanding is the status of a root, with the ID of the apply that is running it.
 type rootStanding struct {
 	mergestatus.RootStanding
 
 	run int64
 }
 
-// storedStandings reads those of the unfinished pull requests and of the branches in one query, by repository.
+// storedStandings reads the stored statuses of the unfinished pull requests and the branches in one query, by
+// repository.
 func (rr *rootReader) storedStandings(ctx context.Context, subjects []store.SubjectState) (map[string][]mergestatus.Entry, error) {
 	var keys []storage.RepoFact[pullview.Standings]
 	for _, subject := range subjects {

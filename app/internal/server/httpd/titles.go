@@ -25,7 +25,8 @@ func joinKnown(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
 }
 
-// runTitle is as in "Apply of #12 in app, retried". Only a run without a pull request is named by its commit.
+// runTitle returns a title such as "Apply of #12 in app, retried". Only a run without a pull request is named by its
+// commit.
 func runTitle(s storage.RunSummary, commit string) string {
 	what := "Apply of " + cmp.Or(few(strings.Fields(s.Pulls)), "commit "+project.Short(commit))
 	if s.Correction {
@@ -34,7 +35,7 @@ func runTitle(s storage.RunSummary, commit string) string {
 	return joinKnown(", ", joinKnown(" in ", what, few(s.RootNames())), s.Reason)
 }
 
-// gateTitle is as in "#12 in app: planned again with new inputs".
+// gateTitle returns a title such as "#12 in app: planned again with new inputs".
 func gateTitle(pulls []*pages.PullLink, roots []string, reason string) string {
 	numbers := make([]string, len(pulls))
 	for i, pull := range pulls {

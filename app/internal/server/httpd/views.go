@@ -123,7 +123,7 @@ func problemsOf(listed []Listed, v *viewer) (unresolved []pages.Repo, byKey map[
 
 const archivedProblem = "The repository is archived, so chant runs nothing for it."
 
-// problem is what keeps a repository from being served, "" for nothing known.
+// problem returns why a repository cannot be served, or "".
 func (l Listed) problem() string {
 	switch {
 	case errors.Is(l.Err, forges.ErrNotFound):
@@ -140,7 +140,7 @@ func (l Listed) problem() string {
 
 func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
-// envOf is an environment by its newest run and the last one that applied.
+// envOf builds an environment's row from its newest run and the last one that applied.
 func envOf(n storage.ListedRun, applied store.Run, roots changelog.Roots) pages.Env {
 	e := pages.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
 	if n.Overtaken != nil {

@@ -42,7 +42,7 @@ type gateReader struct {
 	signIn  *signin.Service
 }
 
-// waiting are the gates that the newest runs and repairs wait at. Those runs alone are read whole.
+// waiting returns the gates that the newest runs and repairs wait at. It reads the whole state of only those runs.
 func (gr *gateReader) waiting(r *http.Request, served []store.Repo, newest []storage.ListedRun) ([]waitingGate, error) {
 	repos := map[string]store.Repo{}
 	for _, repo := range served {

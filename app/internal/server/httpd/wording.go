@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/lists"
 )
 
-// shellAdvice matches what a stored message tells the user of a shell. Runs of earlier versions and
-// external reports have it too, so it is removed when a page is made.
+// shellAdvice matches the parts of a stored message that tell a user which shell command to run. Pages have buttons
+// instead, and remove them.
 var shellAdvice = regexp.MustCompile(` ?Read the (?:new )?plan, and if it is right, approve (?:all of )?it: chant approve .*? --approver \S+?(?: --sign)?(?:; then run the apply again\.|$)` +
 	"|; [^;]* `chant waive \\w+` (?:and|with) the arguments of the approve line" +
 	"|, until `chant unfreeze [^`]*`" +
@@ -25,7 +25,7 @@ var (
 // wording turns chant's stored sentences into those of a page about a repository on one forge.
 type wording engine.Instance
 
-// text has no advice for a shell, and plain names for the forge's own accounts and teams.
+// text removes advice about shell commands, and shortens the names of the forge's own accounts and teams.
 func (w wording) text(s string) string {
 	return principalWord.ReplaceAllStringFunc(shellAdvice.ReplaceAllString(s, ""), w.name)
 }

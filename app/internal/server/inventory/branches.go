@@ -2,7 +2,7 @@ package inventory
 
 import "github.com/chant-bot/chant/sql/store"
 
-// Branches returns the branches among the server's subjects, by the key of their repository.
+// Branches returns the branches that the server reconciles, by the key of their repository.
 func Branches(subjects []store.SubjectState) map[string][]string {
 	branches := map[string][]string{}
 	for _, subject := range subjects {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Ruled is an environment that some rules of the server select.
+// Ruled is an environment that some central rules select.
 type Ruled struct {
 	Env   string
 	Rules []project.CentralRule
@@ -16,7 +16,7 @@ type Ruled struct {
 	Stopped string
 }
 
-// ReadRules is Read without the roots. It fetches nothing for a repository that no rule selects.
+// ReadRules is Read without the roots. It fetches nothing for a repository that no central rule selects.
 func (r *Reader) ReadRules(ctx context.Context, repoKey string, others []string) (Repo, error) {
 	site, err := r.Open(ctx, repoKey)
 	if err != nil || len(repository.Central(site)) == 0 {

@@ -22,7 +22,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Place is an environment of a workspace member.
+// Place is an environment of a workspace project.
 type Place = mergestatus.Place
 
 // Merge is a commit of an environment's branch. Pull is 0 if no pull request is recorded.
@@ -66,7 +66,7 @@ func (e Env) MayBeApplying() bool {
 	return e.overview.Run.Status == rootstate.Running || slices.ContainsFunc(slices.Collect(maps.Values(e.overview.Holds.Stopped)), applying)
 }
 
-// Facts returns those of its roots, in their order.
+// Facts returns the facts about each of its roots, in their order.
 func (e Env) Facts() (roots []mergestatus.Root) {
 	for _, r := range e.Roots {
 		root := mergestatus.Root{Place: e.Place, Name: r.Name, Env: &e.overview, Applied: r.Applied.Commit}

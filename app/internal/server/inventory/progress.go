@@ -23,7 +23,7 @@ type checkpoint struct {
 	merges map[string]Merge
 }
 
-// under returns its merges by the names that later renames have given the roots.
+// under returns the checkpoint's merges, with each root under the name that later renames gave it.
 func (c checkpoint) under(later rootstate.Renames) map[string]Merge {
 	merges := maps.Clone(c.merges)
 	maps.DeleteFunc(merges, func(root string, _ Merge) bool { return later[root] != "" })
@@ -59,8 +59,8 @@ func (p *progress) read() (err error) {
 	return errors.Join(p.readRecent(p.view.Base()), p.readApplied())
 }
 
-// merge returns a commit with the roots that it changed, or whose inputs it did. later has the renames of the
-// commits after it, and gets its own.
+// merge returns a commit with the roots whose inputs it changed. later has the renames of newer commits, and merge
+// adds those of this one.
 func (p *progress) merge(commit string, later rootstate.Renames) (_ Merge, roots []string, recorded bool, _ error) {
 	m, err := repository.ReadMerge(p.snap, p.prefix(), p.Settings.Name, commit)
 	if err != nil || m == nil {

@@ -17,8 +17,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Each kind of long work has its own queue, so that it cannot keep another kind or a note waiting.
-// The inbox is drained by one job at a time. Those of long work also exist once for each pool.
+// Each kind of long job has its own queue, so that it cannot delay another kind or a note. These queues also exist
+// once for each pool of workers. Webhook deliveries are processed by one job at a time.
 const (
 	queueEvent   = "event"
 	queueDefault = river.QueueDefault
@@ -121,7 +121,8 @@ type ApplyArgs struct {
 	Commit string `json:"commit"`
 	// Drift corrects what the latest drift check found.
 	Drift bool `json:"drift,omitempty"`
-	// Only limits a request to resuming Roots. That has one name a line, so that ApplyArgs stays comparable.
+	// Only limits a request to resuming Roots. Roots is one name a line instead of a slice, so that ApplyArgs stays
+	// comparable.
 	Only  bool   `json:"only,omitempty"`
 	Roots string `json:"roots,omitempty"`
 	// Beside is set for an apply that does not wait for the running ones. It is the ID of the newest run when the job was

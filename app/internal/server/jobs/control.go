@@ -56,7 +56,7 @@ type control struct {
 // still runs: its steps fail at once, and that stored result keeps it from being queued again.
 func (j *Jobs) control(ctx context.Context, job *rivertype.JobRow) (context.Context, *control, error) {
 	c := &control{signal: runctl.NewSignal(ctx)}
-	// An apply outlives the job's context, and can still be cancelled then.
+	// An apply can outlive the job's context, and must still be cancellable then.
 	polling, stop := context.WithCancel(context.WithoutCancel(ctx))
 	if err := c.poll(ctx, j.DB, job); err != nil {
 		stop()

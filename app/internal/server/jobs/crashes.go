@@ -98,8 +98,8 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 
 type asideKey struct{}
 
-// setAside postpones a job and shows why. It stores that first, because showing it may crash too.
-// A plan fails instead, and its pull request can ask for another.
+// setAside postpones a job that keeps crashing the server, and tells users why. It stores the delay first, because
+// telling them may crash too. A plan fails instead, and its pull request can ask for another.
 func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before queue.Crashes, wait time.Duration, do func(context.Context) error) error {
 	aside := gather.Aside{Kind: job.Kind, Crashes: before.Count, Until: g.Stage.Now().Add(wait), Ref: fmt.Sprintf("job-%d", job.ID)}
 	if err := g.replica.SaveCrashes(ctx, job.ID, queue.Crashes{Count: before.Count, AsideAt: before.Count, Until: aside.Until.Unix()}); err != nil {

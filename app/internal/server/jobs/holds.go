@@ -66,7 +66,7 @@ func (w *applyWorker) checkUnread(ctx context.Context, site *repository.Client, 
 	if err := finish(ctx, w.DB, job, func(*sql.Tx) error { return nil }); err != nil {
 		return false, err
 	}
-	// If the hold has ended meanwhile, this job prevented the next one from being queued.
+	// The hold may have ended while this job ran, and the next job was then dropped as a duplicate.
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}
@@ -115,7 +115,7 @@ func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, 
 	return runctl.With(steps, o)
 }
 
-// awaitUnread snoozes a record while something that gives or ends an approval may be about to be read.
+// awaitUnread snoozes a record job while a comment or review that gives or ends an approval may be about to be read.
 func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client) error {
 	inInbox, inboxErr := w.stopInInbox(ctx, site)
 	items, err := w.Reconciler.Unread(ctx, site.Repo)
@@ -154,7 +154,7 @@ func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, 
 	if err != nil {
 		return err
 	}
-	// If the hold has ended meanwhile, this job prevented the next one from being queued.
+	// The hold may have ended while this job ran, and the next job was then dropped as a duplicate.
 	if items, err := w.Reconciler.Unread(ctx, site.Repo); err != nil || len(items.Objections(pull)) > 0 {
 		return err
 	}

@@ -100,8 +100,8 @@ func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit fun
 	return err
 }
 
-// resolveHolds marks chant's comments about some unreadable items as resolved. That about a cancel stays, because the
-// cancelled applies still wait.
+// resolveHolds marks chant's comments about some unreadable items as resolved. A comment about a cancel stays, because
+// the cancelled applies still wait.
 func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
 	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
 		site, err := u.sites.Open(ctx, repo.Key())

@@ -89,7 +89,7 @@ func (w *applyWorker) runningIDs(ctx context.Context, a ApplyArgs) ([]int64, err
 	return w.Facts.RunningIDs(ctx, a.RepoKey, a.Env, a.Member)
 }
 
-// without returns the runs that none of the jobs has adopted.
+// without returns the runs that none of the jobs is working on.
 func (c *envApplies) without(runs []int64) []int64 {
 	return slices.DeleteFunc(slices.Clone(runs), func(id int64) bool { return slices.Contains(c.runs, id) })
 }
@@ -120,7 +120,7 @@ func (s *applySlot) interrupted(running []int64) int64 {
 	return append(free, 0)[0]
 }
 
-// adopt gives a job its stored run, and lets the next job plan.
+// adopt assigns a stored run to a job, and lets the next job plan.
 func (w *applyWorker) adopt(ctx context.Context, s *applySlot, run int64) error {
 	s.mu.Lock()
 	s.run = run

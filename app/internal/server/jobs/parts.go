@@ -66,8 +66,8 @@ func (p *partJobs) workers() planning.Workers {
 	return p
 }
 
-// worthSharing reports whether other workers would make a plan faster. A worker always shares, because an autoscaler may add
-// workers when the queue grows.
+// worthSharing reports whether other workers would make a plan faster. A process that is only a worker always shares,
+// because an autoscaler may add workers when the queue grows.
 func (p *partJobs) worthSharing(ctx context.Context, parts int) (bool, error) {
 	if parts <= max(1, p.Config.Parts) {
 		return false, nil

@@ -138,7 +138,8 @@ func (q *Queue) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch
 	return q.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
 }
 
-// divide replaces a plan of all environments by one for each. Reconciling queues those that have none yet.
+// divide replaces a plan job for all environments with one job for each. The next reconciliation queues those that are
+// missing.
 func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs]) error {
 	a := job.Args
 	var again []string
@@ -176,7 +177,8 @@ func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanA
 	return slices.Compact(slices.Sorted(slices.Values(envs))), errors.Join(jobsErr, err)
 }
 
-// divide replaces a record of all environments. Reconciling queues one for each that needs it.
+// divide replaces a record job for all environments. The next reconciliation queues one for each environment that
+// needs it.
 func (w *recordWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs]) error {
 	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.Queue.wakeTx(ctx, tx, site.Repo.Key(), job.Args.Branch) })
 }

@@ -110,7 +110,7 @@ func (r *Runner) Stop(ctx context.Context) error {
 	return errors.Join(err, r.replica.Stop(leaving))
 }
 
-// Wake returns what queues the job that processes deliveries, in the transaction that stores them.
+// Wake returns the function that queues the job for webhook deliveries, in the transaction that stores them.
 func (r *Runner) Wake() store.Wake { return queue.Wake(r.db, r.client, queueEvent, EventArgs{}) }
 
 func (r *Runner) workers() *river.Workers {

@@ -24,7 +24,7 @@ const (
 	// recheckPeriod is how often the sweep visits something that looks unchanged. Some changes, such as a lost permission, leave
 	// no trace.
 	recheckPeriod = 24 * time.Hour
-	// discoverPeriod does the same for a repository's name and default branch.
+	// discoverPeriod is how often the sweep checks a repository's name and default branch.
 	discoverPeriod = time.Hour
 
 	heads = "refs/heads/"

@@ -12,7 +12,7 @@ import (
 // minute, so a second comment may leave no trace.
 const quietAfter = 2 * time.Minute
 
-// item is something that the sweep visits when it changes.
+// item is a pull request, a branch or another thing that the sweep visits when it changes.
 type sweepItem struct {
 	name        string
 	fingerprint string
@@ -22,7 +22,7 @@ type sweepItem struct {
 	period time.Duration
 }
 
-// slot returns the number of the period that a time is in. Periods start at different times for different names, which
+// slot returns the number of the period that a time is in. Periods start at different times for different items, which
 // spreads the visits.
 func (i sweepItem) slot(t time.Time) int64 {
 	sum := sha256.Sum256([]byte(i.name))

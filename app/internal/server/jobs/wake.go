@@ -24,7 +24,7 @@ func (q *Queue) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches
 	return q.raiseTx(ctx, tx, subjects...)
 }
 
-// wakeSubjectOf wakes the pull request of a plan job, or the branch of another.
+// wakeSubjectOf has the pull request of a plan job reconciled, or the branch of any other job.
 func (q *Queue) wakeSubjectOf(ctx context.Context, job commonArgs) error {
 	return q.db.InTx(ctx, func(tx *sql.Tx) error {
 		if job.Number == 0 {
@@ -34,7 +34,7 @@ func (q *Queue) wakeSubjectOf(ctx context.Context, job commonArgs) error {
 	})
 }
 
-// wakeAll wakes every branch of a repository, after a fact that is not about one of them.
+// wakeAll has every branch of a repository reconciled, after a change that concerns them all.
 func (q *Queue) wakeAll(ctx context.Context, repoKey string) error {
 	subjects, err := q.subjects.ToSettle(ctx)
 	if err != nil {

@@ -272,7 +272,7 @@ func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, r
 	return w.Queue.raiseTx(ctx, tx, subjects...)
 }
 
-// showRecorded is recorded for a job that will run again.
+// showRecorded is like recorded, for a job that is not complete and will run again.
 func (w *recordWorker) showRecorded(ctx context.Context, a RecordArgs, records []record.Merge) error {
 	if len(records) == 0 {
 		return nil

@@ -1,5 +1,4 @@
-// Package logs gives every line of the log what it is about: what a job or a
-// delivery says of itself once is on all lines that are written under it.
+// Package logs adds the attributes of a job or a webhook delivery to every log line that is written under its context.
 package logs
 
 import (
@@ -9,7 +8,7 @@ import (
 	"sync"
 )
 
-// Keys of what lines are about. A line that concerns one of these has it.
+// The keys of those attributes.
 const (
 	Delivery   = "delivery"   // the forge's id
 	Repository = "repository" // owner/name
@@ -19,20 +18,19 @@ const (
 
 type scopeKey struct{}
 
-// scope is what the lines under one context are about.
+// scope has the attributes of one context.
 type scope struct {
 	mu    sync.Mutex
 	attrs []slog.Attr
 }
 
-// With says what the lines under the returned context are about, beside what
-// those under ctx are. A value may be a slog.LogValuer, which is asked when a
-// line is written.
+// With returns a context whose log lines have some more attributes. A slog.LogValuer is evaluated when a line is
+// written.
 func With(ctx context.Context, attrs ...slog.Attr) context.Context {
 	return context.WithValue(ctx, scopeKey{}, &scope{attrs: append(of(ctx), attrs...)})
 }
 
-// Add says so of what was found out since With, for the lines from now on.
+// Add adds attributes to a context that With returned, for the lines from now on.
 func Add(ctx context.Context, attrs ...slog.Attr) {
 	if s, ok := ctx.Value(scopeKey{}).(*scope); ok {
 		s.mu.Lock()
@@ -51,8 +49,8 @@ func of(ctx context.Context) []slog.Attr {
 	return slices.Clone(s.attrs)
 }
 
-// Handler writes lines through next with what they are about. What has no value
-// is left out, and so are most repeats of a warning or an error.
+// Handler adds the context's attributes to each line, and passes it to next. It leaves out empty attributes, and most
+// repeats of a warning or an error.
 func Handler(next slog.Handler) slog.Handler {
 	return handler{next, &repeats{byText: map[string]*repeat{}}}
 }
@@ -83,7 +81,7 @@ func (h handler) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, line)
 }
 
-// said tells a value from none: an empty text, 0, nil.
+// said reports whether a value is not empty, 0 or nil.
 func said(v slog.Value) bool {
 	return !v.Equal(slog.Value{}) && !v.Equal(slog.StringValue("")) && !v.Equal(slog.Int64Value(0))
 }

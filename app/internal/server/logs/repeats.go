@@ -15,7 +15,7 @@ const (
 	repeatWindow = time.Minute
 )
 
-// repeats counts the warnings and errors that say the same.
+// repeats counts identical warnings and errors.
 type repeats struct {
 	mu     sync.Mutex
 	byText map[string]*repeat
@@ -23,7 +23,7 @@ type repeats struct {
 }
 
 type repeat struct {
-	seen, written time.Time // last
+	seen, written time.Time // when it was last seen, and last written
 	lines         int       // that were written
 	omitted       int       // since written
 }

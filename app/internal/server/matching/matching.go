@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// A sweep checks this many repositories for the first time, and this many again.
+	// One sweep checks at most these numbers of new and of known repositories.
 	firstChecks, laterChecks = 200, 20
-	// listAge is how long the list is reused for each repository in it, because a longer one takes more requests.
+	// listAge is multiplied by the number of repositories to give how long their list is reused, because a longer list
+	// takes more requests.
 	listAge = 200 * time.Millisecond
 )
 

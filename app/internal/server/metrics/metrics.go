@@ -1,6 +1,5 @@
-// Package metrics counts what the server does, for a Prometheus server to read.
-// It decides nothing and knows neither a database nor a forge. No label grows
-// with pull requests, commits or people, and only those of drift and unapplied merges grow with repositories.
+// Package metrics exports the server's Prometheus metrics. No label has a value for each pull request, commit or user,
+// and only those of drift and unapplied merges have one for each repository.
 package metrics
 
 import (
@@ -29,7 +28,7 @@ const (
 	statusLabel  = "status"
 )
 
-// New counts for a program of that version.
+// New returns the metrics of a server with a version.
 func New(version string) *Metrics {
 	short := []float64{.005, .025, .1, .5, 2, 10, 60, 300}
 	long := []float64{.5, 1, 2, 5, 10, 30, 60, 300, 900, 3600}
@@ -70,7 +69,7 @@ func (m *Metrics) Received(forge engine.Instance, outcome string) {
 	m.received.WithLabelValues(forge.String(), outcome).Inc()
 }
 
-// Handled counts a delivery that was worked off.
+// Handled counts a webhook delivery that was processed.
 func (m *Metrics) Handled(forge engine.Instance, outcome string) {
 	m.handled.WithLabelValues(forge.String(), outcome).Inc()
 }
@@ -85,8 +84,7 @@ func (m *Metrics) Planned(status string, took time.Duration) {
 	m.plans.WithLabelValues(status).Observe(took.Seconds())
 }
 
-// Applied counts an apply, or the end of one that was carried on, by the status
-// of its report.
+// Applied counts an apply that has ended, by the status of its report.
 func (m *Metrics) Applied(status string, took time.Duration) {
 	m.applies.WithLabelValues(status).Observe(took.Seconds())
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Now is what is looked at when somebody asks.
+// Now has the gauges, which are read at each scrape.
 type Now struct {
 	Jobs []Jobs
-	// Pending are the deliveries that are not worked off, -1 for not known.
+	// Pending is the number of unprocessed webhook deliveries, or -1 if that is not known.
 	Pending int64
-	// Running are the planners' processes by what they do, plan or apply. Those of
-	// an earlier server that still run are not among them.
+	// Running counts the processes that plan or apply, by stage. It leaves out those that a previous server process
+	// started.
 	Running map[string]int
-	// Appended counts the writes to ledgers that this process made, Contended the
-	// times that another writer was faster and it had to decide again.
+	// Appended counts this process's writes to ledgers. Contended counts those that it had to retry because another
+	// writer was faster.
 	Appended, Contended int64
 	Drift               []Drift
 	Unapplied           []Unapplied
@@ -32,8 +32,7 @@ type Jobs struct {
 	Count       int64
 }
 
-// Handler serves all that is counted and, where look succeeds, what it finds.
-// failed is told why it did not.
+// Handler serves the counters, and the gauges that look returns. If look fails, it calls failed and leaves them out.
 func (m *Metrics) Handler(look func(context.Context) (Now, error), failed func(context.Context, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		now, err := look(r.Context())

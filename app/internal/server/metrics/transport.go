@@ -8,8 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Transport counts what is sent to the API of a forge through next. What a rate
-// limit keeps us from sending is not counted.
+// Transport counts the requests to a forge's API. One that is withheld because of a rate limit is not counted.
 func (m *Metrics) Transport(forge engine.Instance, next http.RoundTripper) http.RoundTripper {
 	return transport(func(req *http.Request) (*http.Response, error) {
 		resp, err := next.RoundTrip(req)
@@ -28,8 +27,8 @@ type transport func(*http.Request) (*http.Response, error)
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(req *http.Request) (*http.Response, error) { return t(req) }
 
-// remaining keeps what the forge says is left of the limit that nearly all
-// requests count against; GitHub's searches and the like have others.
+// remaining records what is left of the forge's main rate limit. It ignores separate limits, such as that of GitHub's
+// search.
 func (m *Metrics) remaining(forge engine.Instance, h http.Header) {
 	if resource := h.Get("X-Ratelimit-Resource"); resource != "" && resource != "core" {
 		return
@@ -42,8 +41,7 @@ func (m *Metrics) remaining(forge engine.Instance, h http.Header) {
 	}
 }
 
-// Receives counts what a webhook endpoint refuses. What it accepts is counted
-// where it is stored, which knows more.
+// Receives counts the requests that a webhook endpoint refuses. Accepted ones are counted when they are stored.
 func (m *Metrics) Receives(forge engine.Instance, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		answer := &answer{ResponseWriter: w}
@@ -70,6 +68,5 @@ func (a *answer) WriteHeader(status int) {
 	a.ResponseWriter.WriteHeader(status)
 }
 
-// Unwrap lets http.ResponseController, and http.MaxBytesReader with it, reach
-// what is below.
+// Unwrap lets http.ResponseController and http.MaxBytesReader reach the underlying writer.
 func (a *answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }

@@ -37,7 +37,7 @@ func slackMessage(e Event) ([]byte, error) {
 	}{Text: text})
 }
 
-// rootLine has only the name in an event that an earlier version queued.
+// rootLine describes one root. An event that an earlier release queued has only its name.
 func (e Event) rootLine(root string) string {
 	i := slices.IndexFunc(e.Changes, func(c Change) bool { return c.Root == root })
 	if i < 0 {

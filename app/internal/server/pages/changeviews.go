@@ -74,7 +74,7 @@ type LoggedChange struct {
 	Authors, Approvers []string
 	Status, Remark     string
 	Done, Possible     []Count
-	// Rows are some of the Matching ones that the filter leaves of Total.
+	// Total counts its rows, and Matching those that pass the filter. Rows may list only some of the latter.
 	Rows            []ChangeRow
 	Matching, Total int
 }

@@ -39,7 +39,7 @@ func MembersOf(r report.Report, approvers map[string][]string) []Member {
 	return rows
 }
 
-// by says what became of a member through another.
+// by adds to a status the root that caused it, if any.
 func by(status, root string) string {
 	switch {
 	case root == "":
@@ -105,7 +105,7 @@ func covered(r report.Report, m report.Member, approvers []string) []string {
 	return nil
 }
 
-// ApprovalsOf are the merges of a green apply and the members each covers.
+// ApprovalsOf returns the merges of an apply, and the members that each one's approval covers.
 func ApprovalsOf(r report.Report, prURL func(pr int) string) []Approval {
 	if r.Green == nil {
 		return nil

@@ -87,7 +87,7 @@ func (p *Pages) funcs() template.FuncMap {
 		"script":     func() string { return p.script },
 		"copyScript": func() string { return p.copyScript },
 		"onceScript": func() string { return p.onceScript },
-		"show":       note.Plain, // every foreign string goes through it
+		"show":       note.Plain, // redacts and cleans all text that is not chant's own
 		"tone":       tone,
 		"spoken":     spoken,
 		"short":      short,
@@ -106,7 +106,7 @@ func (p *Pages) funcs() template.FuncMap {
 	}
 }
 
-// tone is the class of a status word: what colour it has, never what it says.
+// tone returns the CSS class that colours a status.
 func tone(status string) string {
 	status, _, _ = strings.Cut(status, ",") // as in "waiting, partly applied"
 	switch status {
@@ -122,7 +122,7 @@ func tone(status string) string {
 	return "idle"
 }
 
-// spoken is a status word as people say it.
+// spoken returns a status as a page words it.
 func spoken(status string) string {
 	if status == "held" {
 		return "held back"
@@ -141,7 +141,7 @@ func after(status, verdict string) string {
 	return note.Plain(strings.TrimPrefix(verdict, status+": "))
 }
 
-// short cuts a commit or digest to what people compare by eye.
+// short abbreviates a commit or a digest.
 func short(s string) string {
 	if i := strings.IndexByte(s, ':'); i >= 0 {
 		s = s[i+1:]
@@ -158,7 +158,7 @@ func brief(s string) string {
 	return short(s)
 }
 
-// mark is the class of a line of a difference.
+// mark returns the CSS class of a line of a diff.
 func mark(op changes.Op) string {
 	switch op {
 	case changes.Added:

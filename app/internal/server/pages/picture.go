@@ -26,7 +26,7 @@ const (
 // picture is the waves laid out: columns of boxes and the lines between them.
 type picture struct {
 	Width, Height int
-	Label, Told   string // what it is, and what it shows, for who can't see it
+	Label, Told   string // a name and a description for screen readers
 	Heads         []head
 	Frames        []frame
 	Boxes         []placed
@@ -56,9 +56,8 @@ type placed struct {
 	URL                 string
 }
 
-// draw lays waves out from left to right, with a frame around each group. Of a wave
-// with more than maxBoxes members those that went wrong, run or wait come first, and
-// the rest is counted in one last box.
+// draw lays out the waves from left to right, with a frame around each group. In a wave with more than maxBoxes
+// members, the failed, running and waiting ones come first, and a last box counts the rest.
 func draw(waves []Wave) picture {
 	p := picture{Label: "Waves of members, left to right", Told: told(waves)}
 	at := map[string]placed{}
@@ -113,13 +112,13 @@ func (p *picture) column(x int, members []Box, at map[string]placed) {
 	p.Height = max(p.Height, y)
 }
 
-// urgentFirst orders members by what a person looks for.
+// urgentFirst puts the members that need attention first.
 func urgentFirst(members []Box) []Box {
 	rank := func(b Box) int { return slices.Index([]string{"bad", "busy", "wait", "idle", "good"}, tone(b.Status)) }
 	return slices.SortedStableFunc(slices.Values(members), func(a, b Box) int { return cmp.Compare(rank(a), rank(b)) })
 }
 
-// told is the picture in words: how many members of each wave stand where.
+// told describes the picture for screen readers: the statuses of each wave's members.
 func told(waves []Wave) string {
 	var parts []string
 	for _, w := range waves {
@@ -154,9 +153,8 @@ func fitted(text string, most int) string {
 	return string(runes[:most-9]) + "…" + string(runes[len(runes)-8:])
 }
 
-// curve goes from the right edge of one box to the left edge of another. Where it
-// passes other columns it runs in the gap below the first box's row, so that it
-// stays in sight.
+// curve returns the path from the right edge of one box to the left edge of another. It passes other columns in the
+// gap below the first box's row, so that no box hides it.
 func curve(from, to placed) string {
 	x1, y1 := from.X+boxWidth, from.Y+boxHeight/2
 	x2, y2 := to.X, to.Y+boxHeight/2

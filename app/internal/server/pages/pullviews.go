@@ -22,13 +22,13 @@ type EnvCount struct {
 	Roots, Behind int
 }
 
-// Ruled is an environment under rules of the server. Stopped says why nothing applies there.
+// Ruled is an environment under central rules. Stopped says why nothing applies there.
 type Ruled struct {
 	Env, Stopped string
 	Rules        []CentralRule
 }
 
-// CentralRule is a rule of the server.
+// CentralRule is a central rule, from the server's settings.
 type CentralRule struct {
 	Name, Requires, Contact string
 	WarnOnly                bool

@@ -35,7 +35,7 @@ type Roots struct {
 
 func (Roots) template() string { return "roots" }
 
-// RootGroup has the roots of one environment and workspace member.
+// RootGroup has the roots of one environment and workspace project.
 type RootGroup struct {
 	Repo, Env, Member         string
 	ListURL, GraphURL, RunURL string

@@ -3,7 +3,7 @@ package pages
 // PullState is the current state of the pull request that a plan belongs to.
 type PullState struct {
 	Verdict, Status string
-	// Replaced: the pull request no longer shows the plan on this page.
+	// Replaced reports that the pull request has a newer plan than the one on this page.
 	Replaced        bool
 	PlanURL, RunURL string // of the current plan or run, "" for none
 }

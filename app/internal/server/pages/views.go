@@ -11,11 +11,10 @@ import (
 type Frame struct {
 	Title   string
 	Section string // home, runs, gates, deliveries or audit: marked in the navigation
-	// Refresh reloads the page every so many seconds while something runs, where
-	// there is no script; 0 never.
+	// Refresh is the number of seconds between reloads in a browser without JavaScript, or 0 for none.
 	Refresh     int
 	Follow      string // address of the events that a script follows; "" for none
-	Every       int    // seconds after which a script looks again where nothing is followed; 0 never
+	Every       int    // seconds between a script's refreshes of a page without live updates, or 0
 	Notice      string // one sentence above the page
 	NotIsolated bool   // plans run without a sandbox
 	User        string // login of the signed-in user
@@ -64,7 +63,7 @@ type Unapplied struct {
 	NeedsOperator    bool
 }
 
-// Repo is one repository and how its environments stand.
+// Repo is a repository with the status of its environments.
 type Repo struct {
 	Name, URL string
 	Envs      []Env
@@ -90,7 +89,7 @@ type Runs struct {
 	Frame
 	Runs  []RunLine
 	Older string // address of the next page; "" at the end
-	// Reported are runs that went on elsewhere.
+	// Reported are the runs on other machines.
 	Reported []RunLine
 	// All reports that the runs that did nothing are listed too.
 	All bool
@@ -119,7 +118,7 @@ type Run struct {
 	Started, Ended time.Time // Ended zero while it runs
 	PlanURL        string
 	Message        string
-	LaterURL       string // of the newest run of the environment, where that is another
+	LaterURL       string // of the environment's newest run, if that is not this one
 	Weight         Weight
 	Named          []Named // destroys, replacements, forgets and what runs code
 	Waves          []Wave
@@ -127,9 +126,9 @@ type Run struct {
 	Groups         []Group
 	Fallbacks      []Fallback
 	Members        []Member
-	Asks           []Gate // what the run waits at
-	Gates          []Gate // what it applied under
-	Held           []Read // what held members read, where no round asks for them yet
+	Asks           []Gate // the gates that the run waits at
+	Gates          []Gate // the gates that it has passed
+	Held           []Read // changed outputs that held members read, and that no round shows yet
 	Rounds         []Round
 	Output         []StepOutput
 	OutputHidden   bool // the viewer may not read logs
@@ -160,13 +159,13 @@ func noun(otherSteps bool) string {
 	return "root"
 }
 
-// AsksLater tells that the run waits with another plan than its first.
+// AsksLater reports whether the run waits for the approval of a later plan than its first.
 func (r Run) AsksLater() bool { return len(r.Asks) > 0 && r.Asks[0].Digest != r.Digest }
 
-// Weight is what a plan does, counted.
+// Weight counts the changes of a plan.
 type Weight struct{ Destroy, Replace, Forget, Create, Update, Import int }
 
-// Named is one thing shown by name.
+// Named is a change that a page always lists by name, such as a destroy.
 type Named struct{ What, Name, Member, Extra string }
 
 // Wave is a column of the picture. Members of one group stand beside each other.
@@ -202,7 +201,7 @@ type Group struct {
 	Members []End
 }
 
-// End is how a member stands; Status "" says nothing yet.
+// End is a member's result. Its Status is "" until that is known.
 type End struct{ Name, Status string }
 
 // Fallback is why a component was planned by itself.
@@ -227,10 +226,10 @@ type Gate struct {
 	Missing            int
 	Since              time.Time
 	Weight             *Weight // nil when it is not known
-	Named              []Named // what its plan destroys or runs; nil where that stands elsewhere on the page
+	Named              []Named // what its plan destroys or runs; nil if the page shows that elsewhere
 	Approve            string  // the line to copy; "" when it does not wait
 	Shut               string  // why that line opens nothing; "" where it does
-	SignFlags          string  // ends that line if approvals must be signed
+	SignFlags          string  // appended to the approve command if approvals must be signed
 	Signer             string  // the viewer's account, if that is known
 	RunURL             string
 	PlanURL            string      // "" where the page is about that plan
@@ -262,7 +261,7 @@ func (g Gate) Drift() bool { return project.DriftOf(g.Name) > 0 }
 // Hotfix reports whether an approval needs a reason.
 func (g Gate) Hotfix() bool { return project.IsHotfixGate(g.Name) }
 
-// Round is a set of members held back because what they read moved.
+// Round is a set of members that were planned again, because an output that they read has changed.
 type Round struct {
 	Component string // set instead of Number for a component's gate
 	Number    int
@@ -271,8 +270,8 @@ type Round struct {
 	Reads     []Read
 }
 
-// Read is one upstream output as planned and as it is now, shown as given:
-// sensitive values must not reach this struct.
+// Read is an upstream output as it was planned and as it is now. It is shown unredacted, so it must not have a
+// sensitive value.
 type Read struct{ Member, From, Planned, Now string }
 
 // Approval is one merge of an apply and what it covers.
@@ -317,7 +316,7 @@ type Plan struct {
 	PRTitle, PRAuthor  string
 	Expanded           bool   // the viewer asked to unfold every change
 	OtherSteps         bool   // some members are not roots
-	Asks               []Gate // what the pull request waits at with this plan
+	Asks               []Gate // the gates at which this plan waits for approval
 	// SameReview are the pull request's other plans, if the page leads to a review that approves them too.
 	SameReview []*Plan
 }
@@ -340,7 +339,7 @@ func (p Plan) Shown() int {
 	return n
 }
 
-// Open reports whether the attributes stand open: a plan that is read in one go.
+// Open reports whether the plan is small enough to show all attributes unfolded.
 func (p Plan) Open() bool {
 	blocks := 0
 	for _, m := range p.Members {
@@ -359,7 +358,7 @@ type PlanMember struct {
 	Volatile            string
 }
 
-// Hole is something the planner could not decide.
+// Hole is a part of a plan that is not known yet.
 type Hole struct{ Address, Reason string }
 
 // Change is one entry.
@@ -405,8 +404,7 @@ type DeliveryPage struct {
 	Restricted bool // the headers and the body are for operators
 }
 
-// Audit lists decisions, newest first: who did what, by which rule, with which
-// result.
+// Audit lists decisions, newest first: who did what, on which grounds, and with which result.
 type Audit struct {
 	Frame
 	Entries []AuditEntry

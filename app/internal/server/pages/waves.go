@@ -52,7 +52,7 @@ func WavesOf(r report.Report, needs map[string][]string) []Wave {
 	return waves
 }
 
-// statusOf is how a gated wave stands: its report has no word for one that runs.
+// statusOf returns the status of a gated wave, including "running", which a report lacks.
 func statusOf(r report.Report, w report.Wave) string {
 	if slices.ContainsFunc(r.In(w.Components), func(m report.Member) bool { return m.Status == running }) {
 		return running
@@ -60,7 +60,7 @@ func statusOf(r report.Report, w report.Wave) string {
 	return string(w.Status)
 }
 
-// running is the status of a member whose step goes on, as pages are given it.
+// running is the status that pages give a member whose step is in progress.
 const running = "running"
 
 // WaveRowsOf are the gated waves of a report.

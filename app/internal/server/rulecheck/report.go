@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/central"
 )
 
-// Report is what proposed rules would affect.
+// Report is what proposed central rules would affect.
 type Report struct {
 	// Repositories has those with an environment to list, or with a problem.
 	Repositories []Repository `json:"repositories"`

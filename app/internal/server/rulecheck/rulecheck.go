@@ -1,4 +1,5 @@
-// Package rulecheck lists what other rules of the server would affect. It writes nothing to the forge or the ledger.
+// Package rulecheck lists what a change to the central rules would affect. It writes nothing to the forge or the
+// ledger.
 package rulecheck
 
 import (
@@ -36,7 +37,7 @@ type Check struct {
 
 // Found is the result of a Check.
 type Found struct {
-	// Envs are those to list, and Problems those with reading them.
+	// Envs are the environments to list. Problems say what could not be read.
 	Envs     []Env
 	Problems []string
 	// Used names the proposed rules that select an environment.

@@ -17,13 +17,13 @@ import (
 // Drift is the latest drift check of an environment.
 type Drift struct {
 	Env       string    `json:"-"`
-	Member    string    `json:"-"` // of the workspace
+	Member    string    `json:"-"` // the workspace project
 	CheckedAt time.Time `json:"-"`
 	// Commit is the applied commit that was planned. It may be empty if Error is set.
 	Commit string `json:"commit"`
 	// Roots are the roots and other steps that have drifted.
 	Roots []string `json:"roots"`
-	// InSync are those that were checked and have not. Earlier versions did not store them.
+	// InSync are those that were checked and have not drifted. It is empty in the checks of earlier releases.
 	InSync []string `json:"inSync,omitempty"`
 	// CorrectedAt is when an apply last moved a root from Roots to InSync.
 	CorrectedAt time.Time `json:"correctedAt,omitzero"`
@@ -99,7 +99,7 @@ func (f *Facts) openCorrection(ctx context.Context, t store.RunTarget) (int64, e
 		return 0, nil
 	}
 	if err == nil {
-		run, err = keptRun(row)
+		run, err = decodeRun(row)
 	}
 	if err != nil || !applying.OpenCorrection(run.Apply) {
 		return 0, err

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// RunningIDs lists the applies of an environment and project that have not ended, oldest first.
+// RunningIDs lists the applies of an environment and workspace project that have not ended, oldest first.
 func (f *Facts) RunningIDs(ctx context.Context, repoKey, env, member string) ([]int64, error) {
 	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Member: member}, string(hosting.RunRunning))
 }

@@ -31,7 +31,7 @@ func (f *Facts) PullStates(ctx context.Context, pulls []PullKey) (map[PullKey][]
 	return all, err
 }
 
-// LastPulls returns the newest pull request among the runs of each target.
+// LastPulls returns the newest pull request among the runs of each environment and workspace project.
 func (f *Facts) LastPulls(ctx context.Context) (map[store.RunTarget]int, error) {
 	summaries, err := f.Runs.LastWithPulls(ctx)
 	last := map[store.RunTarget]int{}

@@ -26,7 +26,7 @@ func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member str
 	if err != nil {
 		return hosting.Run{}, false, err
 	}
-	k, err := keptRun(row)
+	k, err := decodeRun(row)
 	return k, err == nil, err
 }
 
@@ -39,11 +39,11 @@ func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, 
 	if err != nil {
 		return hosting.Run{}, false, err
 	}
-	k, err := keptRun(row)
+	k, err := decodeRun(row)
 	return k, err == nil, err
 }
 
-// RunDirs are the directories of the applies that are to be carried on.
+// RunDirs returns the directories of the applies that have not ended, and will be resumed.
 func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
 	rows, err := f.Runs.InStatus(ctx, string(hosting.RunRunning))
 	if err != nil {
@@ -51,7 +51,7 @@ func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
 	}
 	dirs := make([]string, 0, len(rows))
 	for _, row := range rows {
-		k, err := keptRun(row)
+		k, err := decodeRun(row)
 		if err != nil {
 			return nil, err
 		}
@@ -60,19 +60,19 @@ func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
 	return dirs, nil
 }
 
-// Run reads one run by its id; store.ErrNotFound.
+// Run reads a run, or returns store.ErrNotFound.
 func (f *Facts) Run(ctx context.Context, id int64) (hosting.Run, error) {
 	row, err := f.Runs.Get(ctx, id)
 	if err != nil {
 		return hosting.Run{}, err
 	}
-	return keptRun(row)
+	return decodeRun(row)
 }
 
 // EachRun calls use with each of some runs, in one query.
 func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(hosting.Run)) error {
 	return f.Runs.EachState(ctx, ids, func(row store.Run) error {
-		run, err := keptRun(row)
+		run, err := decodeRun(row)
 		if err == nil {
 			use(run)
 		}
@@ -80,7 +80,7 @@ func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(hosting.Run))
 	})
 }
 
-func keptRun(row store.Run) (hosting.Run, error) {
+func decodeRun(row store.Run) (hosting.Run, error) {
 	k := hosting.Run{ID: row.ID, Saves: row.Saves, Status: hosting.RunStatus(row.Status), Apply: &applying.Apply{}}
 	if err := json.Unmarshal(row.State, k.Apply); err != nil {
 		return k, fmt.Errorf("state of run %d: %w", row.ID, err)
@@ -88,64 +88,63 @@ func keptRun(row store.Run) (hosting.Run, error) {
 	return k, nil
 }
 
-// Journal keeps one apply as a run row. It implements applying.Journal.
+// Journal stores the progress of one apply as a run. It implements applying.Journal.
 type Journal struct {
 	facts  *Facts
 	repo   engine.Repo
 	target store.RunTarget
 
 	mu sync.Mutex
-	kept
+	saved
 }
 
-// kept is what is stored of an apply.
-type kept struct {
+// saved says how much of an apply is in the database.
+type saved struct {
 	id     int64 // 0 until the first Save
 	saves  int64 // how often it was saved since
 	events int   // how many of the run's own events are stored
 }
 
-// NewJournal keeps an apply that is about to start.
+// NewJournal returns the journal of an apply that is about to start.
 func (f *Facts) NewJournal(repo engine.Repo, env, member string) *Journal {
 	return &Journal{facts: f, repo: repo, target: store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}}
 }
 
-// Reopen goes on keeping an apply that is stored.
+// Reopen returns the journal of a stored apply, to resume it.
 func (f *Facts) Reopen(repo engine.Repo, k hosting.Run) *Journal {
 	j := f.NewJournal(repo, k.Apply.Report.Env, k.Apply.Member)
-	j.kept = kept{k.ID, k.Saves, len(eventsOf(k.Apply))}
+	j.saved = saved{k.ID, k.Saves, len(eventsOf(k.Apply))}
 	return j
 }
 
 // Shared reports whether replicas on other machines can use the same database.
 func (j *Journal) Shared() bool { return j.facts.DB.Postgres != nil }
 
-// Kept tells whether the apply is stored, so that a later job carries it on.
+// Kept reports whether the apply is stored, so that a later job can resume it.
 func (j *Journal) Kept() bool { return j.ID() != 0 }
 
-// ID is the run that the apply is stored as, 0 before it is.
+// ID returns the ID of the stored run, or 0 before the first Save.
 func (j *Journal) ID() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.id
 }
 
-// LogValue implements slog.LogValuer: the run, once there is one.
+// LogValue implements slog.LogValuer with the run's ID.
 func (j *Journal) LogValue() slog.Value { return slog.Int64Value(j.ID()) }
 
-// Save stores the apply and what happened since the last Save. Its last word is
-// left to SaveTx, in the transaction that queues what follows from it: a crash
-// between the two would leave an apply that ended and that nobody is told of.
+// Save stores a running apply and its new events. It leaves an ended one to SaveTx, in the transaction that queues the
+// follow-up jobs. Otherwise a crash in between could leave a result that nobody is told about.
 func (j *Journal) Save(ctx context.Context, a *applying.Apply) error {
 	if a.Report.Status != report.Planned {
 		return nil
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	before := j.kept
+	before := j.saved
 	err := j.facts.DB.InTx(ctx, func(tx *sql.Tx) error { return j.save(ctx, tx, a) })
 	if err != nil {
-		j.kept = before // the rows went back with the transaction
+		j.saved = before // the transaction was rolled back
 		return err
 	}
 	if before.id == 0 && j.facts.Started != nil {
@@ -154,7 +153,7 @@ func (j *Journal) Save(ctx context.Context, a *applying.Apply) error {
 	return nil
 }
 
-// SaveTx is Save inside a transaction, and the last one.
+// SaveTx stores an apply, even one that has ended, in the caller's transaction.
 func (j *Journal) SaveTx(ctx context.Context, tx *sql.Tx, a *applying.Apply) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -196,7 +195,7 @@ func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *applying.Apply) error
 	return nil
 }
 
-// stateOf is an apply as its row has it.
+// stateOf encodes an apply for its row.
 func stateOf(a *applying.Apply) (store.RunState, error) {
 	status := hosting.RunEnded
 	if a.Report.Status == report.Planned {
@@ -213,7 +212,7 @@ func stateOf(a *applying.Apply) (store.RunState, error) {
 	return store.RunState{Status: string(status), Summary: string(summary), State: state}, nil
 }
 
-// eventsOf is what happened in the apply so far.
+// eventsOf returns the events of an apply so far.
 func eventsOf(a *applying.Apply) []run.Event {
 	return a.Passes().Events(a.Report.Status != report.Planned)
 }

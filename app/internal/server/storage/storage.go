@@ -21,7 +21,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Facts is every store the use cases read and write.
+// Facts reads and writes the server's plans, runs, posts, facts and audit trail.
 type Facts struct {
 	DB       *store.DB
 	Plans    store.Plans
@@ -44,16 +44,15 @@ func New(db *store.DB, now func() time.Time) *Facts {
 	}
 }
 
-// extras is what a plan row's sources column holds.
-type extras struct {
+// planExtras is the JSON in the column sources of a plan.
+type planExtras struct {
 	Shown        guards.Shown `json:"shown"`
 	TrustChanged bool         `json:"trustChanged,omitempty"`
 	NothingDue   bool         `json:"nothingDue,omitempty"`
 	Upstream     []string     `json:"upstream,omitempty"`
 }
 
-// SavePlans stores the plans of one head in one transaction, together with what
-// done does in it.
+// SavePlans stores the plans of one head, and calls done in the same transaction.
 func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, head, baseBranch, baseTip string, plans []planning.PullPlan, trust planning.Trust, done func(*sql.Tx) error) error {
 	return f.DB.InTx(ctx, func(tx *sql.Tx) error {
 		for _, p := range plans {
@@ -79,10 +78,12 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p p
 	if err != nil {
 		return fmt.Errorf("storing the report: %w", err)
 	}
-	x := extras{TrustChanged: trust.Changed}
+	x := planExtras{TrustChanged: trust.Changed}
 	if p.Set != nil {
 		plan.Document = p.Set.Document.JSON()
-		x.Shown, x.NothingDue, x.Upstream = p.Set.Shown(), p.Set.NothingDue(), p.Set.Upstream
+		x.Shown = p.Set.Shown()
+		x.NothingDue = p.Set.NothingDue()
+		x.Upstream = p.Set.Upstream
 	}
 	plan.Sources, err = json.Marshal(x)
 	if err != nil {
@@ -98,7 +99,7 @@ func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head,
 	if err != nil {
 		return nil, err
 	}
-	return f.keptAll(ctx, ids)
+	return f.plansByID(ctx, ids)
 }
 
 // PlannedBefore implements hosting.Store.
@@ -107,7 +108,7 @@ func (f *Facts) PlannedBefore(ctx context.Context, repo engine.Repo, number int,
 	if err != nil {
 		return nil, err
 	}
-	return f.keptAll(ctx, ids)
+	return f.plansByID(ctx, ids)
 }
 
 // Generation implements hosting.Store.
@@ -119,8 +120,7 @@ func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s hosting.Subj
 	return state.Generation, err
 }
 
-// mostEarlier bounds how many earlier plans of a pull request are told apart from
-// an unknown one.
+// mostEarlier limits how many of a pull request's earlier plans are read. An older digest counts as unknown.
 const mostEarlier = 5
 
 // Earlier implements hosting.Store.
@@ -130,10 +130,10 @@ func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, 
 	if err != nil {
 		return nil, err
 	}
-	return f.keptAll(ctx, ids)
+	return f.plansByID(ctx, ids)
 }
 
-func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]hosting.Plan, error) {
+func (f *Facts) plansByID(ctx context.Context, ids []int64) ([]hosting.Plan, error) {
 	rows, err := f.Plans.GetAll(ctx, ids)
 	if err != nil {
 		return nil, err
@@ -144,7 +144,7 @@ func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]hosting.Plan, error
 		if !found {
 			return nil, fmt.Errorf("reading plan %d: %w", id, store.ErrNotFound)
 		}
-		kept, err := keptPlan(row)
+		kept, err := decodePlan(row)
 		if err != nil {
 			return nil, err
 		}
@@ -162,21 +162,21 @@ func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head
 	if err != nil {
 		return recording.StoredPlan{}, false, err
 	}
-	kept, err := keptPlan(row)
+	kept, err := decodePlan(row)
 	return kept.StoredPlan, err == nil && kept.Document != nil, err
 }
 
-// Plan reads one plan by its id, with what it is kept as; store.ErrNotFound.
+// Plan returns a plan's row and its decoded form, or store.ErrNotFound.
 func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, hosting.Plan, error) {
 	row, err := f.Plans.Get(ctx, id)
 	if err != nil {
 		return row, hosting.Plan{}, err
 	}
-	kept, err := keptPlan(row)
+	kept, err := decodePlan(row)
 	return row, kept, err
 }
 
-func keptPlan(row store.Plan) (k hosting.Plan, err error) {
+func decodePlan(row store.Plan) (k hosting.Plan, err error) {
 	k = hosting.Plan{
 		ID: row.ID, Env: row.Env, Member: row.Member, Head: row.Head,
 		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: recording.StoredPlan{Tree: row.Tree},
@@ -192,11 +192,14 @@ func keptPlan(row store.Plan) (k hosting.Plan, err error) {
 			return k, fmt.Errorf("document of plan %d: %w", row.ID, err)
 		}
 	}
-	var x extras
+	var x planExtras
 	if err := json.Unmarshal(row.Sources, &x); err != nil {
 		return k, fmt.Errorf("sources of plan %d: %w", row.ID, err)
 	}
-	k.Shown, k.TrustChanged, k.NothingDue, k.Upstream = x.Shown, x.TrustChanged, x.NothingDue, x.Upstream
+	k.Shown = x.Shown
+	k.TrustChanged = x.TrustChanged
+	k.NothingDue = x.NothingDue
+	k.Upstream = x.Upstream
 	return k, nil
 }
 
@@ -227,9 +230,8 @@ func (f *Facts) Post(ctx context.Context, repo engine.Repo, target string) (host
 	return hosting.Post{Hash: p.Hash, RemoteID: p.RemoteID}, err == nil, err
 }
 
-// SavePost implements hosting.Posts. It waits for no disk: what a power cut takes of
-// it stands on the forge, where a note is found by its marker, and a status set
-// twice is harmless.
+// SavePost implements hosting.Posts. It does not wait for the disk, because losing a post is harmless: a note is found
+// again by its marker, and a status can be set twice.
 func (f *Facts) SavePost(ctx context.Context, repo engine.Repo, target string, p hosting.Post) error {
 	return f.DB.InLazyTx(ctx, func(tx *sql.Tx) error {
 		return f.Posts.Put(ctx, tx, repo.Key(), target, store.Post{Hash: p.Hash, RemoteID: p.RemoteID, PostedAt: f.Now()})
@@ -250,8 +252,7 @@ func (f *Facts) Audit(ctx context.Context, repo engine.Repo, row hosting.AuditRo
 	return f.DB.InTx(ctx, func(tx *sql.Tx) error { return f.AuditTx(ctx, tx, repo, row) })
 }
 
-// AuditTx is Audit in the transaction of the decision. repo is zero for one about
-// no repository.
+// AuditTx is Audit in the caller's transaction. repo is zero if the decision concerns no repository.
 func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row hosting.AuditRow) error {
 	key := ""
 	if repo.ID != 0 {
@@ -272,8 +273,7 @@ func (f *Facts) AuditEntries(ctx context.Context, before int64, limit int) ([]st
 	return entries, f.convertAudit(ctx, entries)
 }
 
-// ServedSince is when the repository was first seen here; comments from before
-// are not read as commands by the sweep.
+// ServedSince returns when this server first saw a repository. The sweep runs no commands from older comments.
 func (f *Facts) ServedSince(ctx context.Context, repo engine.Repo) (time.Time, error) {
 	key := "served-since " + repo.Key()
 	value, err := f.Settings.Get(ctx, key)
@@ -289,7 +289,7 @@ func (f *Facts) ServedSince(ctx context.Context, repo engine.Repo) (time.Time, e
 	return time.Parse(time.RFC3339, string(value))
 }
 
-// NewestCommits are the commits of the newest apply of each env and project.
+// NewestCommits returns the commit of the newest apply of each environment and workspace project.
 func (f *Facts) NewestCommits(ctx context.Context, repo engine.Repo) ([]string, error) {
 	return f.Runs.NewestCommits(ctx, repo.Key())
 }

@@ -17,21 +17,20 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// RunSummary is what a list shows of an apply. It is stored beside the state, which
-// holds every plan, so that no list reads that.
+// RunSummary is what a list shows of an apply. It is stored apart from the run's state, which is large because it has
+// every plan.
 type RunSummary struct {
 	Branch string `json:"branch"`
-	// Status is the report's word, "running" while there is none, and "waiting" where
-	// only an approval is missing.
+	// Status is that of the report, or "running", or "waiting" if only an approval is missing.
 	Status  string `json:"status"`
 	Verdict string `json:"verdict"`
-	// Waits tells that it waits at gates that somebody may open.
+	// Waits reports that it waits at a gate that a user can approve.
 	Waits bool `json:"waits"`
 	// Pulls are the pull requests that change its environment, as in "#13 #12". A string keeps the struct comparable.
 	Pulls      string `json:"pulls"`
 	Correction bool   `json:"correction,omitempty"`
 
-	// Earlier versions did not store the following fields.
+	// The following fields may be empty in the summaries of earlier releases.
 
 	// Roots has a line for each root with something to apply.
 	Roots string `json:"roots,omitempty"`
@@ -99,7 +98,7 @@ func (s RunSummary) Numbers() (numbers []int) {
 
 const running = "running"
 
-// Summary is that of a kept apply.
+// Summary summarizes a stored apply.
 func Summary(k hosting.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
@@ -176,14 +175,13 @@ func (f *Facts) Changes(ctx context.Context, runs []ListedRun) (map[int64]change
 	return all, f.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
 }
 
-// ListRuns pages through applies, newest first; before is the ID to go on from, 0 for
-// the newest.
+// ListRuns pages through applies, newest first. before is the ID to continue from, or 0.
 func (f *Facts) ListRuns(ctx context.Context, before int64, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.List(ctx, before, limit)
 	return f.withSummaries(ctx, rows, err)
 }
 
-// NewestRuns are the newest apply of each repository, env and project.
+// NewestRuns returns the newest apply of each repository, environment and workspace project.
 func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.NewestOfEach(ctx, limit)
 	runs, err := f.withSummaries(ctx, rows, err)
@@ -211,7 +209,7 @@ func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
 	return nil
 }
 
-// RecentRuns are the newest applies of one repository, env and project.
+// RecentRuns returns the newest applies of one repository, environment and workspace project.
 func (f *Facts) RecentRuns(ctx context.Context, t store.RunTarget) ([]ListedRun, error) {
 	rows, err := f.Runs.Recent(ctx, t)
 	return f.withSummaries(ctx, rows, err)

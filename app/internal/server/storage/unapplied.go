@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// UnappliedMerge is a merged pull request that waits in one environment and project.
+// UnappliedMerge is a merged pull request that waits in one environment and workspace project.
 type UnappliedMerge struct {
 	PullKey
 	pullview.Unapplied
