@@ -41,9 +41,6 @@ type Options struct {
 	PlanTimeout  Timeout
 	ApplyTimeout Timeout
 	Cancel       *Signal
-	// Held is asked before each step of an apply that includes some pull requests. It may wait, and
-	// returns why no step may start, or "". Recording asks it about each merged pull request.
-	Held func(ctx context.Context, pulls []int) (string, error)
 	// AwaitCancel waits until someone cancels one step of an apply, and returns who. It returns "" when ctx ends.
 	AwaitCancel func(ctx context.Context, step string) (by string)
 
@@ -53,6 +50,10 @@ type Options struct {
 	// Started is when the job began.
 	Started time.Time
 }
+
+// Held returns why work on some pull requests has to stop, or "". A server uses it for comments that it has
+// received but not yet read, such as a revocation. It may wait for them to be read.
+type Held func(ctx context.Context, pulls []int) (why string, err error)
 
 type optionsKey struct{}
 

@@ -13,6 +13,7 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
@@ -54,6 +55,11 @@ type ApplyInput struct {
 	Progress func(line string)
 	// Found is called as soon as the commit is known. It may be nil.
 	Found func(commit string) error
+	// Held is asked before each step, about the pull requests that the apply includes. It may be nil.
+	Held runctl.Held
+	// Unattended is set if a server started the apply. Running a commit again then does not count as a user's
+	// request to retry its interrupted steps.
+	Unattended bool
 
 	repair  *record.Repair
 	overlap Overlap

@@ -136,8 +136,8 @@ func (rn *runner) execute(ctx context.Context) error {
 func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
 	a, site := ex.apply, ex.in.Site
 	// First, because what the host waits for ends up on the ledger.
-	if held := runctl.From(ctx).Held; held != nil {
-		if why, err := held(ctx, a.pulls()); err != nil || why != "" {
+	if ex.in.Held != nil {
+		if why, err := ex.in.Held(ctx, a.pulls()); err != nil || why != "" {
 			return rootstate.Refusal{Effect: rootstate.Halt, Message: why}, err
 		}
 	}

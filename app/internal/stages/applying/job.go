@@ -69,7 +69,7 @@ func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	defer repository.SetSnapshot(in.Site, nil)
 	_, err = recording.Record(ctx, st, recording.RecordInput{
 		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
-		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress,
+		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress, Held: in.Held,
 	})
 	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
 		return nil // the apply plans too, and reports the failure on the forge

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
@@ -51,7 +50,7 @@ func (a *attempt) tracked() rootstate.Tracked {
 // last apply of the commit. It is what `chant apply` does where nobody can comment.
 func (a *attempt) releaseLost(ctx context.Context, in ApplyInput, t *Target, now time.Time) error {
 	a.beside = in.overlap.tokens()
-	if runctl.IsUnattended(ctx) || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
+	if in.Unattended || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
 		return nil
 	}
 	if in.Job { // an approval, or a request for another root, may have started it
