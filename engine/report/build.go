@@ -83,11 +83,20 @@ func (r *Report) Take(p run.Passes) {
 			}
 		}
 	}
-	if result, done := p.Done(); done && len(p) > 0 {
-		r.Status = map[run.Result]Status{
-			run.ResultApplied: Applied, run.ResultFailed: Failed, run.ResultWaiting: Waiting, run.ResultNothing: Nothing,
-		}[result]
+	if status, done := StatusOf(p); done {
+		r.Status = status
 	}
+}
+
+// StatusOf returns how an apply has ended. done is false if it has not started, or has steps left.
+func StatusOf(p run.Passes) (status Status, done bool) {
+	result, done := p.Done()
+	if !done || len(p) == 0 {
+		return "", false
+	}
+	return map[run.Result]Status{
+		run.ResultApplied: Applied, run.ResultFailed: Failed, run.ResultWaiting: Waiting, run.ResultNothing: Nothing,
+	}[result], true
 }
 
 // ExitCode is what a command ends with: 0 done, 1 failed, 3 refused or waiting. An

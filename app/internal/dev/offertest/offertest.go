@@ -77,7 +77,9 @@ func At(t *testing.T, kind applygates.Kind) Waiting {
 	}[kind]
 	line := applying.LineAt(a, g)
 	approve := applying.OfferAt(a, g).Comment()
-	pass := &applying.Pass{Set: a.Set, State: a.State, Asked: &applying.Opened{Gate: g.Name, Digest: g.Digest}}
+	pass := &applying.Pass{Set: a.Set, State: a.State}
+	closed := applying.AskedGate{Gate: g.Gate}
+	closed.State = applygates.Closed
 	row := report.Round{Op: a.Op, Gate: g.Name, Digest: g.Digest, Sources: line.Sources, Approve: approve, Status: report.WaveWaiting, Members: []report.RoundMember{{Member: root}}}
 	r := &a.Report
 	switch kind {
@@ -89,7 +91,7 @@ func At(t *testing.T, kind applygates.Kind) Waiting {
 		r.Green.Approve = approve
 	case applygates.Root:
 		row.Roots = true
-		a.RootGates = []*applying.Pass{pass}
+		closed.Part = pass
 		a.Stops = map[string]record.Stop{root: {Cause: record.NotApproved}}
 		r.Rounds = []report.Round{row}
 	case applygates.Hotfix:
@@ -99,26 +101,31 @@ func At(t *testing.T, kind applygates.Kind) Waiting {
 	case applygates.Round:
 		pass.Round = 2
 		row.Round = 2
+		closed.Number = 2
+		closed.Later = 1
 		a.Later = []*applying.Pass{pass}
 		r.Rounds = []report.Round{row}
 	case applygates.Wave:
 		pass.Wave = 2
+		closed.Number = 2
+		closed.Later = 1
 		a.Later = []*applying.Pass{pass}
 		r.Waves = []report.Wave{{Wave: 2, Components: []string{root}, Op: a.Op, Gate: g.Name, Digest: g.Digest, Sources: line.Sources, Approve: approve, Status: report.WaveWaiting}}
 	case applygates.Component:
-		pass.Component = root
+		closed.Component = root
 		row.Component = root
-		a.ComponentGates = []*applying.Pass{pass}
+		closed.Part = pass
 		r.Rounds = []report.Round{row}
 	default:
 		t.Fatalf("no apply waits at a %s gate", kind)
 	}
-	return Waiting{Apply: a, Gate: g, Line: "chant approve " + a.Op + " " + g.Name + " --plan " + g.Digest.String(), Own: a.Merges[1]}
+	a.Gates = applying.GateList{closed}
+	return Waiting{Apply: a.ShownWith(a.Report), Gate: g, Line: "chant approve " + a.Op + " " + g.Name + " --plan " + g.Digest.String(), Own: a.Merges[1]}
 }
 
 func planned(t *testing.T) *applying.Apply {
 	t.Helper()
-	a := &applying.Apply{Branch: "main", Members: []string{root}, Pass: applying.Pass{Set: plan(t)}}
+	a := &applying.Apply{Version: applying.Version, Branch: "main", Members: []string{root}, Pass: applying.Pass{Set: plan(t)}}
 	a.Policy.Env = project.Env{Name: "prod", Gate: mainGate, ByRoot: true, ApplyOnMerge: true}
 	var rows []report.Merge
 	for i, own := range []map[string]string{
@@ -152,7 +159,7 @@ func planned(t *testing.T) *applying.Apply {
 	r.Gate = mainGate
 	r.Status = report.Waiting
 	r.Green = &report.Green{Commit: r.Head, Merges: rows, Cover: []report.Cover{{Member: root, Status: report.Uncovered}}}
-	return a
+	return a.ShownWith(a.Report)
 }
 
 func plan(t *testing.T) *planning.PlanSet {

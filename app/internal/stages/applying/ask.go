@@ -20,7 +20,7 @@ type asker struct {
 	*stage.Stage
 
 	site  *repository.Site
-	apply *attempt
+	apply *Apply
 }
 
 // request is a gate to ask.
@@ -65,7 +65,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 	for i, r := range requests {
 		outcomes[i].Verdict = k.apply.withVotes(outcomes[i].Verdict, r.GatedPlan, k.apply.quorum.Votes)
 		answers[i] = answerOf(r, questions[i], outcomes[i])
-		k.apply.store(answers[i])
+		store(k.apply, answers[i])
 	}
 	return answers, nil
 }
@@ -84,7 +84,7 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 		return guards.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
 	case r.Kind == applygates.Owners:
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
-		return release.Owners(r.Component, a.commit, r.Plan.Side()), err
+		return release.Owners(r.Component, a.Commit, r.Plan.Side()), err
 	case r.Kind == applygates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
 		if err != nil {
@@ -129,14 +129,14 @@ func (g answer) closure() applygates.Closure {
 // approvals returns a reader for the approvals behind the apply.
 func (k asker) approvals() history.Approvals {
 	a := k.apply
-	r := history.Approvals{Stage: k.Stage, Site: k.site, Policy: a.Policy, Scope: a.scope()}
+	r := history.Approvals{Stage: k.Stage, Site: k.site, Policy: a.Policy, Scope: a.Scope()}
 	if a.Release != nil {
 		r.Release = &a.Release.gates
 	}
 	r.Unstored = func(d digest.Digest) *gate.Plan {
-		for _, p := range a.RootGates {
-			if digest.Same(p.Asked.Digest, d) {
-				return gatePlan(p.Set)
+		for _, g := range a.Gates.OfKind(applygates.Root) {
+			if digest.Same(g.Digest, d) {
+				return gatePlan(g.Part.Set)
 			}
 		}
 		if set := a.hotfixWith(d); set != nil {
@@ -148,15 +148,15 @@ func (k asker) approvals() history.Approvals {
 }
 
 // title names the apply in a gate's description.
-func (a *attempt) title() string {
+func (a *Apply) title() string {
 	if a.Release != nil {
-		return "the release of " + project.Short(a.commit)
+		return "the release of " + project.Short(a.Commit)
 	}
 	if r := a.Correction.repair(); r != nil {
 		return "the repair that " + r.By + " asked for"
 	}
 	if a.Correction != nil {
-		return "the drift correction of " + project.Short(a.commit)
+		return "the drift correction of " + project.Short(a.Commit)
 	}
-	return "green commit " + project.Short(a.commit)
+	return "green commit " + project.Short(a.Commit)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
-func (a *attempt) readAttempted(ctx context.Context, client *repository.Client) error {
+func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
 	}
@@ -22,7 +22,7 @@ func (a *attempt) readAttempted(ctx context.Context, client *repository.Client) 
 	if err != nil {
 		return err
 	}
-	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit)
+	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.Commit)
 	for _, run := range slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }) {
 		for _, root := range run.Roots {
 			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
@@ -39,7 +39,7 @@ func EarlierRuns(snap *ledger.Snapshot, a *Apply) ([]record.Changes, error) {
 	if len(r.Merges) < 2 || !slices.ContainsFunc(a.Members, func(root string) bool { return r.StartedAt(root) != "" }) {
 		return nil, nil
 	}
-	return repository.ReadChangesAt(snap, a.Prefix, a.Policy.Env.Name, lists.Without(r.Commits, []string{restore(a).commit}))
+	return repository.ReadChangesAt(snap, a.Prefix, a.Policy.Env.Name, lists.Without(r.Commits, []string{a.Commit}))
 }
 
 func appliedPlanOf(root record.RootChanges) AppliedPlan {
@@ -60,11 +60,11 @@ func appliedPlanOf(root record.RootChanges) AppliedPlan {
 }
 
 // coveringOp returns the op whose approval covers a member.
-func (a *attempt) coveringOp(member string) string {
-	for _, v := range a.covered.Members {
+func (a *Apply) coveringOp(member string) string {
+	for _, v := range a.Cover {
 		switch {
 		case v.Member != member || v.By == nil:
-		case v.By.AtGate:
+		case v.By.Op != "":
 			return v.By.Op
 		default:
 			return project.OpPull(v.By.PR, a.Member)

@@ -56,9 +56,9 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Cause != "" })
 	a.allow(record.ViaMerges, a.rely(covered))
 	if len(a.Covering) == 0 {
-		a.setApproval(report.Approval{Status: report.Pending})
+		a.Approval = report.Approval{Status: report.Pending}
 	}
-	a.setPartial(soFar)
+	a.Approval.Partial = soFar
 	return nil
 }
 
@@ -87,21 +87,21 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	opened := false
 	for _, g := range answers {
 		if g.State == applygates.Open { // approved just now, or its plan is not stored on the ledger
-			opened = coverByGate(covered, waiting, a.commit, g.GatedPlan) || opened
+			opened = coverByGate(covered, waiting, a.Commit, g.GatedPlan) || opened
 		}
 	}
 	if !opened {
 		return soFar, nil
 	}
-	open := slices.DeleteFunc(a.RootGates, (*Pass).waits)
-	a.RootGates = nil
+	open := a.Gates.OfKind(applygates.Root).Without(isClosed)
+	a.Gates = a.Gates.Without(func(g AskedGate) bool { return g.Kind == applygates.Root })
 	soFar, err = rn.coverByRootGates(ctx, covered) // for the members that remain
-	a.RootGates = slices.Concat(a.RootGates, open)
+	a.Gates = slices.Concat(a.Gates, open)
 	return soFar, err
 }
 
 // rootRequests returns the gate of all waiting members, then that of each member or group.
-func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
+func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
 		if err != nil {
@@ -135,7 +135,7 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 
 // usesOtherPlanAt reports whether an approval at one of the commit's gates covers a member, or counts towards its
 // quorum although it is for another digest.
-func (a *attempt) usesOtherPlanAt(name string, d digest.Digest, covered cover.Report) bool {
+func (a *Apply) usesOtherPlanAt(name string, d digest.Digest, covered cover.Report) bool {
 	here := func(p *cover.Merge) bool { return p != nil && p.Op == a.Op && p.Gate == name }
 	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	counts := func(p *cover.Merge) bool {

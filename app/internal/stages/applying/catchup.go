@@ -15,12 +15,12 @@ import (
 
 // catchUp gives a stored run the outcomes that the ledger has. It lacks them if the database failed or was
 // restored from a backup. If the run has ended on the ledger, catchUp ends it, and nothing is written again.
-func (a *attempt) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
+func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
 	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit, a.Token)
+	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Commit, a.Token)
 	if err != nil {
 		return err
 	}
@@ -77,11 +77,11 @@ func CaughtUp(a *Apply) bool { return a.caughtUp }
 
 // confirm finds the roots whose outcome the previous attempt at this commit did not see, and that have
 // nothing left to apply. Their changes have applied. It returns that attempt's corrected record.
-func (a *attempt) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
+func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
 	if a.Follows == "" || a.Correction != nil || a.Set == nil {
 		return nil, nil, nil
 	}
-	earlier, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.commit, a.Follows)
+	earlier, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, a.Commit, a.Follows)
 	nothing := a.Set.Nothing()
 	for i, root := range earlier.Roots {
 		if root.Outcome == record.OutcomeUnknown && nothing[root.Root] && earlier.Cause == a.cause() {
@@ -95,7 +95,7 @@ func (a *attempt) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.Fil
 }
 
 // noteConfirmed counts the confirmed roots among what this commit has applied.
-func (a *attempt) noteConfirmed(snap *ledger.Snapshot) error {
+func (a *Apply) noteConfirmed(snap *ledger.Snapshot) error {
 	roots, _, err := a.confirm(snap)
 	for i, p := range slices.Backward(a.Before.Plans) {
 		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {

@@ -36,7 +36,7 @@ func CentralChanged(site *repository.Site, a *Apply) bool {
 func (ex *execution) checkCentral(ctx context.Context, snap *ledger.Snapshot) (string, error) {
 	site, env := ex.in.Site, ex.apply.Policy.Env
 	newest := repository.UnderNewestRules(site)
-	if len(repository.Enforced(newest, env.Name)) > 0 && CentralChanged(newest, ex.apply.Apply) {
+	if len(repository.Enforced(newest, env.Name)) > 0 && CentralChanged(newest, ex.apply) {
 		return "the server's rules changed; the next apply checks the approvals again", nil
 	}
 	wait, err := repository.Unenforceable(ctx, site, snap, env)

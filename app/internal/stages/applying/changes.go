@@ -27,25 +27,25 @@ const (
 )
 
 // changesFiles records what the run is about to change or has changed, and what it has confirmed.
-func (a *attempt) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	_, confirmed, confirmErr := a.confirm(snap)
 	own, err := a.ownChangesFiles(snap, at)
 	return append(confirmed, own...), errors.Join(confirmErr, err)
 }
 
-func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
-	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
+func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
 	}
-	earlier, err := EarlierRuns(snap, a.Apply)
+	earlier, err := EarlierRuns(snap, a)
 	if err != nil {
 		return nil, err
 	}
 	included := a.span()
 	remaining := lineage.Remaining(included.Range, earlier)
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for _, p := range a.AllPasses() {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
 				own := origins.Only(func(m record.Merge) bool { return included.Affects(m, name, a.changes) })
@@ -64,11 +64,10 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 }
 
 // Changed returns what a run itself has changed so far, without reading the ledger.
-func Changed(stored *Apply) changelog.Roots {
-	a := restore(stored)
+func Changed(a *Apply) changelog.Roots {
 	included := a.span().Range
 	all := changelog.Roots{}
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for _, p := range a.AllPasses() {
 		for _, name := range p.State.Order {
 			m := p.State.Members[name]
 			outcome := a.outcomeOf(m, true)
@@ -116,7 +115,7 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *attempt) resourceChanges(p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
+func (a *Apply) resourceChanges(p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
 		pulls, listed := lineage.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
@@ -145,17 +144,18 @@ func (a *attempt) resourceChanges(p *Pass, member string, origins lineage.Origin
 
 // approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
 // changes can be the one that covers it.
-func (a *attempt) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
+func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
 	for _, m := range merges {
 		if m.PR != nil && slices.Contains(pulls, *m.PR) && m.ApprovedSources[member] != "" {
-			names = lists.Union(names, a.mergeApprovers[m.Commit])
+			approvers, _ := a.mergeApprovers(m.Commit)
+			names = lists.Union(names, approvers)
 		}
 	}
 	return names
 }
 
 // approversOfResource leaves out the approvers of the merges in others, whose plans had only other resources.
-func (a *attempt) approversOfResource(p *Pass, member string, others []string) []string {
+func (a *Apply) approversOfResource(p *Pass, member string, others []string) []string {
 	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
 		if len(names) > 0 {
 			return names

@@ -15,7 +15,7 @@ import (
 
 // passedBefore returns the members that the previous run of this apply finished, according to the
 // ledger or, after a crash, the resume record.
-func (a *attempt) passedBefore() (members []string) {
+func (a *Apply) passedBefore() (members []string) {
 	if a.attempted() {
 		members = slices.Clone(a.Unfinished.Passed)
 	}
@@ -59,6 +59,6 @@ func (ex *execution) storeCommands(ctx context.Context) error {
 		names = append(names, u.Member)
 	}
 	return repository.EditHolds(ctx, ex.in.Site, "Stopped members", a.Prefix, a.Policy.Env.Name, func(env *rootstate.Env) {
-		env.AfterCommands(a.commit, a.results(names))
+		env.AfterCommands(a.Commit, a.results(names))
 	})
 }

@@ -20,7 +20,7 @@ func gatesIn(c *project.Component) []stepref.Ref {
 }
 
 // trailingGates returns the gates that end those of the components that are part of the apply.
-func (a *attempt) trailingGates(components []string) []stepref.Ref {
+func (a *Apply) trailingGates(components []string) []stepref.Ref {
 	var steps []stepref.Ref
 	for _, name := range components {
 		for _, g := range gatesIn(a.components[name]) {
@@ -33,14 +33,14 @@ func (a *attempt) trailingGates(components []string) []stepref.Ref {
 }
 
 // gatesBefore returns the gates that must be open before a member starts.
-func (a *attempt) gatesBefore(member string) []stepref.Ref {
+func (a *Apply) gatesBefore(member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	c := a.components[m.Component]
 	return append(executor.GatesBefore(stepref.Ref{Component: c, Index: m.Step}), a.trailingGates(c.Dependencies())...)
 }
 
 // endsAtGate reports whether a gate has to be checked even if nothing is left to apply.
-func (a *attempt) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection.Order())) > 0 }
+func (a *Apply) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection.Order())) > 0 }
 
 // holdAtGate notes that a member waits at a component gate, so that no round plans it again.
 func (a *Apply) holdAtGate(member string) {

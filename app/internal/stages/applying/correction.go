@@ -89,7 +89,7 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 }
 
 // leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
-func (a *attempt) leaveOutFrozen() error {
+func (a *Apply) leaveOutFrozen() error {
 	if a.cause() != record.ForDrift {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (a *attempt) leaveOutFrozen() error {
 }
 
 // explainDrift replaces the reasons that would speak of merges.
-func (a *attempt) explainDrift(covered cover.Report) {
+func (a *Apply) explainDrift(covered cover.Report) {
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
 			covered.Members[i].Reason = "a " + a.cause() + " needs its own approval"

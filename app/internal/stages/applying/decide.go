@@ -51,9 +51,9 @@ func (rn *runner) authorise(ctx context.Context) (err error) {
 }
 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.
-func (a *attempt) hasNothingLeft(covered cover.Report, now time.Time) bool {
+func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
-	return !HasBusy(a.Apply) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
+	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
 }
 
 // approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.
@@ -100,7 +100,7 @@ func (rn *runner) approveWhole(ctx context.Context) error {
 			}
 			return rn.decideGate(ctx, covered)
 		}
-		a.Report.Resumed = a.doneBefore()
+		a.Resumed = a.doneBefore()
 		unused = nil // only the round remains
 	}
 	a.Warnings = append(a.Warnings, unused...)
@@ -150,7 +150,7 @@ func recordOf(by *cover.Merge) record.Gate {
 }
 
 // allow records what authorises the apply.
-func (a *attempt) allow(via string, covering map[string][]string) {
+func (a *Apply) allow(via string, covering map[string][]string) {
 	a.State.Via = via
 	a.Covering = covering
 	if via != record.ViaMerges {
@@ -167,7 +167,7 @@ func (a *attempt) allow(via string, covering map[string][]string) {
 			names = lists.Union(names, a.approversAt(key, member))
 		}
 	}
-	a.setApproval(report.Approval{Status: report.Approved, ApprovedBy: names})
+	a.Approval = report.Approval{Status: report.Approved, ApprovedBy: names}
 }
 
 // ownersKey is where Apply.Approvers has the owners who approved a member of a plan.

@@ -50,8 +50,8 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 // readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
 // By root, a run may also follow another member's approval, which retries nothing, or a request, which has
 // ended the holds that it was for.
-func (a *attempt) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
-	env, news, err := readNews(snap, t, a.scope(), now)
+func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
+	env, news, err := readNews(snap, t, a.Scope(), now)
 	a.Seen, a.Retry = news.Approvals, a.attempted()
 	if a.byRoot() {
 		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1

@@ -30,18 +30,19 @@ type Before struct {
 }
 
 // follow inherits the previous apply's progress if its commit, base and gate match.
-func (a *attempt) follow(earlier *Apply) {
-	if earlier == nil || earlier.Report.Head != a.commit {
+func (a *Apply) follow(earlier *Apply) {
+	if earlier == nil || earlier.Commit != a.Commit {
 		return
 	}
 	if earlier.Fresh {
 		a.Again = earlier.Again + 1
 	}
-	if earlier.Report.Base != a.base || earlier.Report.Gate != a.Policy.Env.Gate || earlier.Op != a.Op || earlier.Report.Env != a.Policy.Env.Name {
+	sameGate := earlier.Op == a.Op && earlier.Policy.Env.Name == a.Policy.Env.Name && earlier.Policy.Env.Gate == a.Policy.Env.Gate
+	if earlier.Base != a.Base || !sameGate {
 		return
 	}
 	b := Before{
-		Applied: maps.Clone(earlier.Before.Applied), Components: slices.Clone(earlier.Before.Components), Held: map[string][]run.InputRead{}, Waves: earlier.Report.Waves,
+		Applied: maps.Clone(earlier.Before.Applied), Components: slices.Clone(earlier.Before.Components), Held: map[string][]run.InputRead{}, Waves: earlier.Waves,
 		Gates: earlier.mainGates(), Covering: slices.Clone(earlier.Before.Covering),
 	}
 	b.Covering = lists.Union(b.Covering, slices.Collect(maps.Keys(earlier.Covering)))
@@ -73,7 +74,7 @@ func (a *attempt) follow(earlier *Apply) {
 // openedRounds returns the rows of a run's open gates, each with the digest that was approved.
 func openedRounds(a *Apply) (rows []report.Round) {
 	opened := a.opened()
-	for _, row := range a.Report.Rounds {
+	for _, row := range a.Rounds {
 		if row.Status == report.WaveWaiting {
 			continue
 		}

@@ -20,8 +20,8 @@ func TestApplyInheritsProgressOnlyForTheSameCommit(t *testing.T) {
 		follows bool
 	}{
 		"the same":       {func(*Apply) {}, true},
-		"another commit": {func(a *Apply) { a.Report.Head = "other" }, false},
-		"another base":   {func(a *Apply) { a.Report.Base = "other" }, false},
+		"another commit": {func(a *Apply) { a.Commit = "other" }, false},
+		"another base":   {func(a *Apply) { a.Base = "other" }, false},
 		"another gate":   {func(a *Apply) { a.Policy.Env.Gate = "other" }, false},
 		"another env":    {func(a *Apply) { a.Policy.Env.Name = "other" }, false},
 	} {
@@ -29,7 +29,7 @@ func TestApplyInheritsProgressOnlyForTheSameCommit(t *testing.T) {
 			t.Parallel()
 			a := kept(t)
 			tt.change(a)
-			restore(a).follow(earlier)
+			a.follow(earlier)
 			_, applied := a.Before.Applied["net"]
 			if held := len(a.Before.Held["app"]) == 1; applied != tt.follows || held != tt.follows {
 				t.Errorf("applied %v and held %v are taken over, want %v", applied, held, tt.follows)

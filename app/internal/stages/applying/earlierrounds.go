@@ -8,7 +8,7 @@ import (
 
 // heldByLedger holds members whose current plan matches a round requested in the ledger. They need
 // that round even if the stored run is lost or merges now cover them.
-func (a *attempt) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error {
+func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error {
 	if a.Release != nil { // a promote lists them in its attempt record
 		return nil
 	}

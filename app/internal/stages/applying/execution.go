@@ -25,7 +25,7 @@ import (
 type execution struct {
 	*stage.Stage
 	in      ApplyInput
-	apply   *attempt
+	apply   *Apply
 	pass    *Pass             // the current one
 	session *planning.Session // open for applying
 	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
@@ -40,7 +40,7 @@ type execution struct {
 
 // newExecution requests the apply credentials, which nothing before the decision may have. An apply
 // by root may have nothing approved, and then only records its progress.
-func newExecution(ctx context.Context, in ApplyInput, a *attempt, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
+func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
 	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
 	if !a.gated() {
 		ex.uncovered = map[string]*planning.Uncovered{}
@@ -75,7 +75,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 		GatesOpen: ex.gatesOpen, Approvers: ex.approvers,
 		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
-		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a.Apply) },
+		Save: func(ctx context.Context) error { return save(ctx, ex.in.Journal, a) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
 	}, errors.Join(ex.session.ResetWorktrees(), ex.reader.ResetWorktrees())
 }
@@ -86,7 +86,7 @@ func (ex *execution) approvers(members []string) (names []string) {
 		names = lists.Union(names, ex.apply.approversOf(ex.pass, member))
 	}
 	if len(names) == 0 {
-		return ex.apply.approvedBy
+		return ex.apply.Approval.ApprovedBy
 	}
 	return names
 }
@@ -102,7 +102,7 @@ func (rn *runner) execute(ctx context.Context) error {
 	if err := a.holdLaterWaves(); err != nil {
 		return err
 	}
-	if err := rn.in.Journal.Save(ctx, a.Apply); err != nil {
+	if err := save(ctx, rn.in.Journal, a); err != nil {
 		return err
 	}
 	if a.Passes().Halted() == "" {
@@ -113,7 +113,7 @@ func (rn *runner) execute(ctx context.Context) error {
 			ex.pass.State.Halt("superseded: " + record.ErrTaken.Error())
 		case errors.As(err, &refusal):
 			a.refuse(report.NotGreen, refusal.Message)
-			return rn.in.Journal.Save(ctx, a.Apply)
+			return save(ctx, rn.in.Journal, a)
 		case err != nil:
 			return err
 		}

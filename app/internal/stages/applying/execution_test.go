@@ -34,10 +34,10 @@ func kept(t *testing.T) *Apply {
 		set.Units = append(set.Units, run.Unit{Member: name, Component: name})
 	}
 	a := &Apply{Dir: dir, Pass: Pass{Set: set}}
-	a.Report.Status = report.Planned
+	a.Status = report.Planned
 	set.Selection.Waves = [][]string{{"net"}, {"app"}}
 	var err error
-	a.State, err = restore(a).newState(set, digest.Digest{})
+	a.State, err = a.newState(set, digest.Digest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,8 +67,8 @@ func TestStepWithMissingFilesHasUnknownOutcome(t *testing.T) {
 	if got := a.State.Members["net"].Status; got != run.Unknown {
 		t.Errorf("net is %s, want unknown", got)
 	}
-	if a.Report.Status != report.Failed || !a.Fresh {
-		t.Errorf("the run ended %s, fresh %v; want failed, and a fresh apply", a.Report.Status, a.Fresh)
+	if a.Status != report.Failed || !a.Fresh {
+		t.Errorf("the run ended %s, fresh %v; want failed, and a fresh apply", a.Status, a.Fresh)
 	}
 }
 
@@ -97,11 +97,11 @@ func TestAbandonRequestsAFreshApply(t *testing.T) {
 			a := kept(t)
 			tt.before(t, &a.State)
 			a.Abandon("the disk is full")
-			if a.Report.Status != tt.status || a.State.Members["net"].Status != tt.net || !a.Fresh {
-				t.Errorf("ended %s, net %s, fresh %v", a.Report.Status, a.State.Members["net"].Status, a.Fresh)
+			if a.Status != tt.status || a.State.Members["net"].Status != tt.net || !a.Fresh {
+				t.Errorf("ended %s, net %s, fresh %v", a.Status, a.State.Members["net"].Status, a.Fresh)
 			}
-			if !strings.Contains(a.Report.Message, "the disk is full") {
-				t.Errorf("the message is %q", a.Report.Message)
+			if !strings.Contains(a.Message, "the disk is full") {
+				t.Errorf("the message is %q", a.Message)
 			}
 		})
 	}
@@ -115,19 +115,19 @@ func TestRepeatedTakeoversStopRetries(t *testing.T) {
 			t.Fatal("it never ends")
 		}
 		a := kept(t)
-		restore(a).follow(before)
+		a.follow(before)
 		a.State.Halt("superseded: another run took over")
 		a.conclude()
 		if before = a; a.Fresh {
 			continue
 		}
-		if n != 3 || a.Report.Status != report.Waiting || !strings.Contains(a.Report.Message, "another run took over") {
-			t.Errorf("after %d applies of 2 members: %s, %q", n, a.Report.Status, a.Report.Message)
+		if n != 3 || a.Status != report.Waiting || !strings.Contains(a.Message, "another run took over") {
+			t.Errorf("after %d applies of 2 members: %s, %q", n, a.Status, a.Message)
 		}
 		break
 	}
 	again := kept(t)
-	restore(again).follow(before)
+	again.follow(before)
 	if again.Again != 0 {
 		t.Error("an apply a person asked for goes on counting")
 	}

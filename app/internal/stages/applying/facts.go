@@ -17,16 +17,16 @@ import (
 )
 
 // span returns the merges that the apply includes, and how far each member had got before it.
-func (a *attempt) span() rootstate.Span {
+func (a *Apply) span() rootstate.Span {
 	s := rootstate.Span{Range: rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}, Idle: a.idle()}
 	if a.Unfinished != nil {
 		s.Unfinished = a.Unfinished.Commit
 	}
-	return s.WithMerges(a.merges, a.Merges)
+	return s.WithMerges(a.includedCommits(), a.Merges)
 }
 
-// scope returns what the apply's gates are about.
-func (a *attempt) scope() applygates.Scope {
+// Scope returns what the apply's gates are about.
+func (a *Apply) Scope() applygates.Scope {
 	s := applygates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
 	if a.Set != nil {
 		s.Unchanged = sync.OnceValue(a.Set.NotRun)
@@ -49,9 +49,9 @@ func (a *Apply) path() rootstate.Path {
 }
 
 // facts describes the apply and its main pass.
-func (a *attempt) facts() rootstate.Apply {
+func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
-		Range: a.span().Range, Path: a.path(), Commit: a.commit, Base: a.base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.ended(),
+		Range: a.span().Range, Path: a.path(), Commit: a.Commit, Base: a.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.endedEarly,
 		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.past.Earlier, Histories: a.past.Histories, Machine: a.machine.ID, Busy: a.Stops,
 		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked, Reverted: a.reverted, Quorum: a.quorum, Idle: a.idle(),
 	}
@@ -75,7 +75,7 @@ func (a *attempt) facts() rootstate.Apply {
 }
 
 // cover decides each member of a set by the approved plans since its own commit.
-func (a *attempt) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
+func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
 	covered := a.facts().Cover(approved, a.sideOf(set), set.NotRun())
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Busy() })
 	return covered
@@ -141,7 +141,7 @@ func (a *Apply) stateUses() []rootstate.StateUse {
 		return nil
 	}
 	uses := []rootstate.StateUse{}
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for _, p := range a.AllPasses() {
 		nothing := p.Set.Nothing()
 		for name, m := range p.Set.Members {
 			ran := cmp.Or(p.State.Members[name], &run.MemberState{})

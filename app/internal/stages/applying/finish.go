@@ -32,7 +32,7 @@ func (rn *runner) record(ctx context.Context) error {
 	}
 	a.conclude()
 	a.Fresh = a.Fresh && runctl.Cancelled(ctx) == nil
-	return ex.in.Journal.Save(ctx, a.Apply)
+	return save(ctx, ex.in.Journal, a)
 }
 
 // needsFresh reports whether only a new plan can continue the apply.
@@ -47,7 +47,7 @@ func (a *Apply) outOfRetries() bool { return a.Again >= len(a.State.Members) }
 func (a *Apply) endsWaiting() bool {
 	passes := a.Passes()
 	result, _ := passes.Done()
-	return result == run.ResultWaiting || passes.Complete() && slices.ContainsFunc(a.ComponentGates, (*Pass).waits)
+	return result == run.ResultWaiting || passes.Complete() && slices.ContainsFunc(a.Gates.componentGates(), isClosed)
 }
 
 func (a *Apply) hasUnknown() bool {
@@ -61,9 +61,9 @@ func (a *Apply) hasUnknown() bool {
 }
 
 // applyRecord describes the apply for the ledger.
-func (a *attempt) applyRecord(snap *ledger.Snapshot, via, timestamp string) record.Apply {
+func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record.Apply {
 	done := record.Apply{
-		Env: a.Policy.Env.Name, Commit: a.commit, Base: a.base, Digest: a.digest(),
+		Env: a.Policy.Env.Name, Commit: a.Commit, Base: a.Base, Digest: a.digest(),
 		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp, Central: a.Policy.Env.Central,
 	}
 	if tip := a.Policy.Env.DeclaredAt; tip != done.Commit {
@@ -75,7 +75,7 @@ func (a *attempt) applyRecord(snap *ledger.Snapshot, via, timestamp string) reco
 	if via != record.ViaNothing {
 		stored := a.storable(snap)
 		done.Sources = stored.Side().Hash()
-		done.Gates = PassedGates(a.Apply)
+		done.Gates = PassedGates(a)
 		if stored != a.Set {
 			done.Digest = stored.Document.Digest
 		}
@@ -88,8 +88,8 @@ func (a *attempt) applyRecord(snap *ledger.Snapshot, via, timestamp string) reco
 func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
 	var refused []string
 	var gated []*planning.PlanSet
-	for _, p := range a.RootGates {
-		gated = append(gated, p.Set)
+	for _, g := range a.Gates.OfKind(applygates.Root) {
+		gated = append(gated, g.Part.Set)
 	}
 	for _, g := range a.Earlier {
 		if project.IsHotfixGate(g.Gate) {

@@ -19,7 +19,7 @@ type GatedPlan struct {
 
 	// Plan is nil if the gate approves a declaration, or if the run does not store its plan.
 	Plan *planning.PlanSet
-	// Pass is the one that stores the gate, or nil.
+	// Pass holds Plan in the stored apply. It is nil if no approval at this gate can resume the apply.
 	Pass *Pass
 }
 
@@ -38,8 +38,25 @@ func (a *Apply) approvalRule(op, name string) project.ApprovalRule {
 	return a.Policy.Rule(op, name)
 }
 
-// Gates lists the gates of an apply, the main one first. The list is derived, and never stored.
-func Gates(a *Apply) []GatedPlan { return slices.Concat(refusedAt(a), a.reached(), offered(a)) }
+// Gates lists the gates of an apply with their plans, the main one first.
+func Gates(a *Apply) []GatedPlan {
+	all := slices.Concat(refusedAt(a), a.reached())
+	for _, g := range a.Gates.OfKind(applygates.Hotfix) {
+		all = append(all, GatedPlan{Gate: g.Gate})
+	}
+	return all
+}
+
+// refusedAt returns the main gate if it has refused the apply.
+func refusedAt(a *Apply) []GatedPlan {
+	main := a.Gates.Main().Gate
+	refused := a.Status == report.Refused && a.Refusal != report.NotGreen
+	if !refused || a.Set == nil || main.Digest.IsZero() {
+		return nil
+	}
+	main.Reason = cmp.Or(main.Reason, a.Message)
+	return []GatedPlan{{Gate: main, Plan: a.Set, Pass: &a.Pass}}
+}
 
 // ClosedGates returns the gates at which an approval would resume an apply. Each has its Plan and its Pass.
 // So it leaves out the gates of a release's components, which only the next promote asks.
@@ -52,43 +69,41 @@ func PassedGates(a *Apply) []record.Gate {
 	return applygates.Passed(slices.Concat(a.opened(), a.inherited()))
 }
 
-// reached returns the gates of an apply that its main gate has not refused, apart from offered ones.
+// reached returns the gates of an apply, without hotfix gates and a closed main gate. The approval of the
+// main gate may come from an earlier run.
 func (a *Apply) reached() (all []GatedPlan) {
 	for _, at := range a.mainGates() {
 		main := record.Gate{Op: a.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources}
 		all = append(all, GatedPlan{Gate: applygates.FromRecord(applygates.Main, main)})
 	}
-	all = append(all, a.Release.closedGates()...)
+	all = append(all, closedInRelease(a.Gates)...)
 	for _, p := range a.Later {
-		switch {
-		case p.Asked == nil: // earlier approvals cover it
-		case p.Wave > 0:
-			all = append(all, a.gateOf(applygates.Wave, p))
-		default:
-			all = append(all, a.gateOf(applygates.Round, p))
+		if g, asked := a.gateOf(p); asked {
+			all = append(all, g)
 		}
 	}
-	for _, p := range a.ComponentGates {
-		all = append(all, a.gateOf(applygates.Component, p))
+	for _, g := range slices.Concat(a.Gates.componentGates(), a.Gates.OfKind(applygates.Root)) {
+		all = append(all, GatedPlan{Gate: g.Gate, Plan: g.Part.Set, Pass: g.Part})
 	}
-	for _, p := range a.RootGates {
-		all = append(all, a.gateOf(applygates.Root, p))
+	for _, g := range a.Gates.Where(AskedGate.isOpenInRelease) {
+		all = append(all, GatedPlan{Gate: g.Gate})
 	}
-	return append(all, a.Release.openGates()...)
+	return all
 }
 
-func (a *Apply) gateOf(kind applygates.Kind, p *Pass) GatedPlan {
-	g := applygates.Gate{
-		Kind: kind, Op: a.opOf(*p.Asked), Name: p.Asked.Gate, Base: p.Asked.Base, Number: cmp.Or(p.Round, p.Wave), Component: p.Component,
-		Digest: p.Asked.Digest, State: applygates.Closed, Code: p.Code, Reason: p.Closed, Missing: p.Missing, Unenforced: p.Unenforced,
-	}
-	if !p.waits() {
-		g.State = applygates.Open
-		g.Approval = applygates.Approval{Digest: p.Gates[0].Digest, Sources: p.Gates[0].Sources, By: p.ApprovedBy}
-	} else if kind == applygates.Round || kind == applygates.Wave {
+// gateOf returns the gate of a round or a wave. asked is false for any other pass.
+func (a *Apply) gateOf(p *Pass) (_ GatedPlan, asked bool) {
+	g, asked := a.Gates.ofLater(slices.Index(a.Later, p) + 1)
+	if isClosed(g) {
 		g.Reason = a.Waits
 	}
-	return GatedPlan{Gate: g, Plan: p.Set, Pass: p}
+	return GatedPlan{Gate: g.Gate, Plan: p.Set, Pass: p}, asked
+}
+
+// gateState returns the state of the gate of a round or a wave, or "" for any other pass.
+func (a *Apply) gateState(p *Pass) applygates.State {
+	g, _ := a.gateOf(p)
+	return g.State
 }
 
 // opened returns the open gates, without those of roots. Such a gate counts only once a root relies on it.

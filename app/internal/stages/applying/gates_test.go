@@ -27,32 +27,29 @@ func answered(t *testing.T, g applygates.Gate, release, open bool) *Apply {
 	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf("app"))
 	doc, err := changeset.Compose([]changeset.Part{part}, "")
 	stagetest.Must(t, err)
-	a := restore(&Apply{Op: "green-1"})
+	a := &Apply{Version: Version, Op: "green-1"}
 	a.Policy.Env.Gate = "ship"
 	a.Set = &planning.PlanSet{Document: doc, Members: map[string]*planning.PlannedMember{"app": {}}}
 	if release {
-		a.Release = &Release{Waiting: map[string]guards.GateAnswer{}, Plans: map[string]*planning.PlanSet{}}
+		a.Release = &Release{}
 	}
-	stagetest.Must(t, a.reportPlan())
+	stagetest.Must(t, reportPlan(a))
 
 	r := request{GatedPlan: GatedPlan{Gate: g, Plan: a.Set}}
 	r.step.Component = &project.Component{Deploy: []project.DeployPhase{{Steps: []project.Step{{Gate: &project.GateStep{Name: "go"}}}}}}
 	r.Pass = map[applygates.Kind]*Pass{applygates.Round: {Set: a.Set, Round: 2}, applygates.Wave: {Set: a.Set, Wave: 2}}[g.Kind]
-	if r.Pass != nil {
-		a.Later = append(a.Later, r.Pass)
-	}
 	v := gate.Verdict{Reason: gate.Reason{Code: gate.CodeRevoked, Message: "revoked"}}
 	if open {
 		v = gate.Verdict{Open: true, Basis: &gate.Record{Sources: "sources"}, Counted: []gate.Record{{ResolvedBy: "alice"}}}
 	}
 	q := guards.Question{Query: gate.Query{Op: g.Op, Gate: g.Name, Digest: doc.Digest}, Optional: g.Kind == applygates.Hotfix}
 	given := answerOf(r, q, guards.Outcome{Verdict: v})
-	a.store(given)
+	store(a, given)
 	if g.Kind == applygates.Main && !open {
 		a.refuseAt(given.closure(), cover.Report{})
 	}
 
-	data, err := json.Marshal(a.Apply)
+	data, err := json.Marshal(a)
 	stagetest.Must(t, err)
 	stored := &Apply{}
 	stagetest.Must(t, json.Unmarshal(data, stored))

@@ -20,7 +20,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 		return err
 	}
 	g := answers[0]
-	a.setApproval(report.ApprovalOf(g.outcome.Verdict))
+	a.Approval = report.ApprovalOf(g.outcome.Verdict)
 	if g.outcome.ByDigest.Satisfied {
 		a.setCover(g.outcome.Cover)
 	}
@@ -45,7 +45,7 @@ func (rn *runner) nothingToApply(ctx context.Context) error {
 	}
 	a.endAs(report.Nothing, "nothing to apply")
 	// The rest of a commit may have been in an older apply, which has ended since.
-	if len(Confirmed(a.Apply)) > 0 || rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0 {
+	if len(Confirmed(a)) > 0 || rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0 {
 		a.endAsApplied()
 	}
 	return nil

@@ -20,12 +20,13 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	const one, two = "1111111111111111111111111111111111111111", "2222222222222222222222222222222222222222"
 	a := &Apply{Merges: []record.Merge{{Commit: one, Authors: []string{"github:bob"}}}}
 	a.Set = &planning.PlanSet{}
-	a.Report.Green = &report.Green{Commit: two, Merges: []report.Merge{{Commit: two}, {Commit: one}}}
-	if rule := restore(a).scope().WholeRule(); rule != nil {
+	a.Included = []report.Merge{{Commit: two}, {Commit: one}}
+	writeReport(a)
+	if rule := a.Scope().WholeRule(); rule != nil {
 		t.Errorf("without the review rule there is one: %+v", rule)
 	}
 	a.Policy.ReviewRules = true
-	rule := restore(a).scope().WholeRule()
+	rule := a.Scope().WholeRule()
 	if diff := cmp.Diff(&gate.ReviewRule{Authors: []string{"github:bob"}, Unrecorded: []string{two[:12]}}, rule); diff != "" {
 		t.Errorf("rule (-want +got):\n%s", diff)
 	}
@@ -36,7 +37,8 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	if v.Code != gate.CodeUnrecorded {
 		t.Errorf("code %q, want %q", v.Code, gate.CodeUnrecorded)
 	}
-	restore(a).refuseAt(applygates.Closure{Verdict: v}, cover.Report{})
+	a.refuseAt(applygates.Closure{Verdict: v}, cover.Report{})
+	writeReport(a)
 	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so any approver could be an author; " +
 		"chant ci run record with --forge writes it. Then run the apply again."
 	if diff := cmp.Diff(want, a.Report.Message); diff != "" || a.Report.Refusal != report.NotApproved {

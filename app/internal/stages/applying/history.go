@@ -63,7 +63,7 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	if err := a.readNotRun(snap); err != nil {
 		return err
 	}
-	a.EarlierApprovals, err = a.records(snap).CountAtGates(a.scope())
+	a.EarlierApprovals, err = a.records(snap).CountAtGates(a.Scope())
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 }
 
 // tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.
-func (a *attempt) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
+func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
 	a.revoked, err = a.readRevoked(now)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (a *attempt) tracePast(ctx context.Context, session *planning.Session, now 
 }
 
 // noteHistories adds the dropped merges to the warnings, and stores the idle ones with the apply.
-func (a *attempt) noteHistories() {
+func (a *Apply) noteHistories() {
 	a.States.Idle = maps.Clone(a.States.Idle)
 	for _, id := range a.identities {
 		h, planned := a.past.Histories[id.Name]
@@ -135,7 +135,7 @@ func (a *Apply) idle() map[string]record.Idle {
 }
 
 // readNotRun brings the idle merges up to date with the range and with revocations.
-func (a *attempt) readNotRun(snap *ledger.Snapshot) (err error) {
+func (a *Apply) readNotRun(snap *ledger.Snapshot) (err error) {
 	switch {
 	case a.Correction != nil: // its commit is deployed
 		a.Correction.Idle, err = a.records(snap).NotRun(rootstate.Span{Idle: a.idle()})
@@ -154,7 +154,7 @@ func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocat
 }
 
 // revokedSince names a merge of some members that was revoked after the apply was decided, or returns "".
-func (a *attempt) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
+func (a *Apply) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
 	revoked, err := a.readRevoked(snap)
 	included := a.span()
 	for _, m := range included.ReliedOn(members) {

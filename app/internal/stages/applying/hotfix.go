@@ -43,7 +43,7 @@ func (a *Apply) hotfixWith(d digest.Digest) *planning.PlanSet {
 }
 
 // findHotfixes notes the members whose present plan is approved at a hotfix gate.
-func (a *attempt) findHotfixes(approved []cover.Merge) error {
+func (a *Apply) findHotfixes(approved []cover.Merge) error {
 	a.hotfixes = map[string][]*cover.Merge{}
 	if err := a.findHotfixQuorums(); err != nil {
 		return err
@@ -78,7 +78,7 @@ func (a *attempt) findHotfixes(approved []cover.Merge) error {
 }
 
 // findHotfixQuorums is findHotfixes for people who approved one plan at the hotfix gates of different commits.
-func (a *attempt) findHotfixQuorums() error {
+func (a *Apply) findHotfixQuorums() error {
 	for _, component := range a.Set.Selection.Order() {
 		name := project.HotfixGate(a.Policy.Env.Gate, component)
 		votes := a.quorum.Votes.Where(func(v rootstate.Vote) bool { return v.Gate == name })
@@ -106,7 +106,7 @@ func (a *attempt) findHotfixQuorums() error {
 }
 
 // relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
-func (a *attempt) relyOnHotfixes() {
+func (a *Apply) relyOnHotfixes() {
 	r := cover.Report{Also: a.hotfixes}
 	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
 		if a.Stops[name].Cause == "" {
@@ -122,7 +122,7 @@ func (a *attempt) relyOnHotfixes() {
 }
 
 // hotfixRequests returns the gates at which the plans that wait for an earlier environment can be approved as hotfixes.
-func (a *attempt) hotfixRequests() (requests []request, _ error) {
+func (a *Apply) hotfixRequests() (requests []request, _ error) {
 	for _, component := range a.waitingComponents() {
 		set, err := a.hotfixPlan(component)
 		if err != nil {
@@ -135,7 +135,7 @@ func (a *attempt) hotfixRequests() (requests []request, _ error) {
 }
 
 // waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.
-func (a *attempt) waitingComponents() (components []string) {
+func (a *Apply) waitingComponents() (components []string) {
 	var members []string
 	for _, m := range a.Merges {
 		members = append(members, m.Changed...)

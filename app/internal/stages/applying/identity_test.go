@@ -40,7 +40,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := asker{st, site, restore(a)}.approvals().Question(t.Context(), applygates.Gate{Op: a.Op, Name: c.gate}, nil)
+		q, err := asker{st, site, a}.approvals().Question(t.Context(), applygates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

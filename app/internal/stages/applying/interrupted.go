@@ -34,7 +34,7 @@ func onceOnly(set *planning.PlanSet) map[string]bool {
 }
 
 // readUnended reads what the ledger knows of steps that have not ended.
-func (a *attempt) readUnended(snap *ledger.Snapshot) error {
+func (a *Apply) readUnended(snap *ledger.Snapshot) error {
 	if len(a.Holds.Running) == 0 {
 		return nil
 	}

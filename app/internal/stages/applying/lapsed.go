@@ -22,9 +22,9 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		return a, nil
 	}
 	shown := *a
-	shown.Report.Green = new(*a.Report.Green)
-	shown.Report.Green.Merges = slices.Clone(a.Report.Green.Merges)
-	now := restore(&shown)
+	shown.transient = transient{}
+	shown.Included = slices.Clone(a.Included)
+	now := &shown
 	approvals := asker{st, site, now}.approvals()
 	plans, err := approvals.Recheck(ctx, snap, now.countedFor(of))
 	if err != nil {
@@ -32,7 +32,7 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	}
 	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	votes, err := approvals.Votes(ctx, snap, keys, a.Set.Side())
-	atGates := slices.ContainsFunc(now.merges, func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) })
+	atGates := slices.ContainsFunc(a.includedCommits(), func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) })
 	if err != nil || !slices.ContainsFunc(plans, hasLapsed) && len(votes) >= len(keys) && !atGates {
 		return a, err
 	}
@@ -51,33 +51,35 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		return a, err
 	}
 	now.uncover(now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
-	return &shown, nil
+	shown.Report.Green = new(*a.Report.Green)
+	writeReport(now)
+	return now, nil
 }
 
 func hasLapsed(plan cover.Merge) bool { return plan.Revoked || len(plan.Lacks) > 0 }
 
 // countedFor selects the keys of the approved plans that the run found valid, and that concern a merge's roots.
-func (a *attempt) countedFor(of record.Merge) func(key string) bool {
+func (a *Apply) countedFor(of record.Merge) func(key string) bool {
 	included := a.span()
 	roots := slices.DeleteFunc(slices.Clone(a.Members), func(root string) bool { return !included.Carries(of, root) })
 	keys := map[string]bool{}
 	for _, m := range a.Merges {
-		_, valid := a.mergeApprovers[m.Commit]
+		_, valid := a.mergeApprovers(m.Commit)
 		keys[m.Commit] = valid && included.Carries(m, roots...)
 	}
 	return func(key string) bool {
 		if wanted, ofMerge := keys[key]; ofMerge {
 			return wanted
 		}
-		return slices.ContainsFunc(a.covered.Members, func(v cover.Verdict) bool {
-			return v.By != nil && v.By.AtGate && history.IsKeyOf(key, v.By.Op, v.By.Digest)
+		return slices.ContainsFunc(a.Cover, func(v report.Cover) bool {
+			return v.By != nil && v.By.Op != "" && history.IsKeyOf(key, v.By.Op, v.By.Digest)
 		})
 	}
 }
 
 // uncover gives the members that had approvals and have not applied their present verdict, if they are uncovered.
-func (a *attempt) uncover(now cover.Report) {
-	rows := slices.Clone(a.Report.Green.Cover)
+func (a *Apply) uncover(now cover.Report) {
+	rows := slices.Clone(a.Cover)
 	for _, row := range coverRows(now) {
 		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // its reason counts them
 		i := slices.IndexFunc(rows, func(old report.Cover) bool {
@@ -88,5 +90,5 @@ func (a *attempt) uncover(now cover.Report) {
 			rows[i] = row
 		}
 	}
-	a.Report.Green.Cover = rows
+	a.Cover = rows
 }

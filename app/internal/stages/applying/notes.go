@@ -34,9 +34,9 @@ func (a *Apply) Asked() (all []note.Asked) {
 
 // NoteMessage is the report's message without the stops and gates of roots, which a note lays out itself.
 func (a *Apply) NoteMessage() string {
-	switch status := a.Report.Status; {
-	case len(a.Stops)+len(a.RootGates) == 0, status == report.Planned, status == report.Refused:
-		return a.Report.Message
+	switch status := a.Status; {
+	case len(a.Stops)+len(a.Gates.OfKind(applygates.Root)) == 0, status == report.Planned, status == report.Refused:
+		return a.Message
 	case a.Passes() == nil:
 		return a.notStarted()
 	}
@@ -69,7 +69,7 @@ func (a *Apply) Ask(p guards.Policy) note.Ask {
 	if rule == nil {
 		return ask
 	}
-	ask.Review = a.Report.Status == report.Waiting
+	ask.Review = a.Status == report.Waiting
 	if len(closed) > 0 {
 		first := closed[0]
 		ask.Review = ask.Review && scope.NeedsReview(first.Kind) && len(scope.ReviewedPulls(first.Plan.Document)) > 0
@@ -107,7 +107,7 @@ func (a *Apply) changes(member string) bool {
 
 // shownScope has the approvals of merges as the apply found them.
 func (a *Apply) shownScope() applygates.Scope {
-	scope := restore(a).scope()
+	scope := a.Scope()
 	scope.Approved = func(m record.Merge) bool { return applygates.FoundApproved(a.Report, m) }
 	scope.Settled = func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) }
 	return scope

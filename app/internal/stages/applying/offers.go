@@ -1,8 +1,6 @@
 package applying
 
 import (
-	"cmp"
-
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -36,6 +34,6 @@ func AskedAt(a *Apply, g GatedPlan) note.Asked {
 			add(report.PartOf(e))
 		}
 	}
-	asked.Origins = note.Origins{Parts: parts, Approvals: cmp.Or(a.Report.Green, &report.Green{}).Merges, Holds: a.Holds}
+	asked.Origins = note.Origins{Parts: parts, Approvals: a.Included, Holds: a.Holds}
 	return asked
 }

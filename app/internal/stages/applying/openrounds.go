@@ -26,14 +26,14 @@ func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, s
 		}
 		if approved {
 			covered.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Covered}
-			opened = append(opened, slices.DeleteFunc(slices.Clone(p.Gates), func(g Opened) bool { return slices.Contains(opened, g) })...)
+			opened = append(opened, slices.DeleteFunc(slices.Clone(p.Opened), func(g Opened) bool { return slices.Contains(opened, g) })...)
 		}
 	}
 	return opened, nil
 }
 
 // lastLaterPass returns the newest pass after a main one that has a member, in this apply or the previous one.
-func (a *attempt) lastLaterPass(member string) *Pass {
+func (a *Apply) lastLaterPass(member string) *Pass {
 	for _, p := range slices.Backward(slices.Concat(a.earlierPasses, a.Later)) {
 		if p.State.Members[member] != nil {
 			return p
@@ -47,7 +47,7 @@ func (g Opened) isRound() bool { return project.ParseGate(g.Gate).Suffix == proj
 // leftInRound reports whether the pass ran under a round and did not finish a member, whose inputs are the same in a later set.
 func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
 	state := p.State.Members[member]
-	if !slices.ContainsFunc(p.Gates, Opened.isRound) || state.Status == run.Applied || state.Status == run.NoChanges {
+	if !slices.ContainsFunc(p.Opened, Opened.isRound) || state.Status == run.Applied || state.Status == run.NoChanges {
 		return false
 	}
 	return len(state.Reads) == 0 && len(movedSince(later.Members[member], p.Set.Members[member])) == 0
@@ -55,7 +55,7 @@ func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
 
 // roundCovers reports whether all gates of a pass are still open, and the plan approved at one of its rounds covers a member of a set.
 func (ex *execution) roundCovers(ctx context.Context, snap *ledger.Snapshot, p *Pass, set *planning.PlanSet, member string) (covers bool, _ error) {
-	for _, g := range p.Gates {
+	for _, g := range p.Opened {
 		v, approved, err := ex.asker().approvedAt(ctx, snap, g, p.Set)
 		if err != nil || !v.Open {
 			return false, err

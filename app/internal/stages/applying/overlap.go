@@ -78,14 +78,13 @@ func Shows(a *Apply) (commits []string) {
 	return commits
 }
 
-// HandOver records what a running apply has finished, and reserves the rest for it. stored is a copy:
+// HandOver records what a running apply has finished, and reserves the rest for it. a is a copy:
 // the apply itself continues, and learns of this from the ledger.
-func HandOver(ctx context.Context, site *repository.Site, stored *Apply, now time.Time) error {
-	a := restore(stored)
+func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Time) error {
 	defer repository.SetSnapshot(site, nil)
 	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		own, end := env.Own(a.facts(), a.Token), a.end(now)
-		end.Reserved = slices.DeleteFunc(Reserved(stored), func(name string) bool { return !own(name) })
+		end.Reserved = slices.DeleteFunc(Reserved(a), func(name string) bool { return !own(name) })
 		if len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
 			return nil, ErrNotUnderWay
 		}
@@ -97,8 +96,9 @@ func HandOver(ctx context.Context, site *repository.Site, stored *Apply, now tim
 }
 
 // endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
-func (a *attempt) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
-	a.RootGates, a.handedOver = slices.DeleteFunc(a.RootGates, (*Pass).waits), true
+func (a *Apply) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
+	a.Gates = a.Gates.Without(isClosedRootGate)
+	a.handedOver = true
 	a.lastReserved = env.ReservedBy(a.Token)
 	if !env.CanHandOver(a.Token) { // it is recorded already
 		return nil, nil
@@ -128,8 +128,7 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 		return true, nil
 	}
 	// The ledger has the stops of several runs, and of a running one only after it has handed over.
-	a := restore(newest)
-	left := a.facts().Left(a.end(now))
+	left := newest.facts().Left(newest.end(now))
 	maps.DeleteFunc(left, func(name string, stop record.Stop) bool { return stop.Busy() || slices.Contains(reserved, name) })
 	snap, err := client.Snapshot(ctx)
 	if err != nil || len(left) == 0 {
@@ -173,7 +172,7 @@ func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootst
 }
 
 // links returns what ties each member of a set to others, or nil if the apply keeps to its waves.
-func (a *attempt) links(set *planning.PlanSet) map[string]run.Links {
+func (a *Apply) links(set *planning.PlanSet) map[string]run.Links {
 	if !a.byRoot() || a.gated() {
 		return nil
 	}

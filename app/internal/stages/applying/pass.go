@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -23,33 +22,18 @@ import (
 type Pass struct {
 	Set   *planning.PlanSet `json:"set,omitempty"`
 	State run.State         `json:"state"`
-	// Covering maps approved plans, by history.KeyOf, to the members they cover, and Gates lists the opened gates. All
-	// these approvals must stay valid.
+	// Covering maps each approved plan, by history.KeyOf, to the roots that it covers. Opened lists the
+	// gates that let the pass apply. All these approvals are checked again before each step.
 	Covering map[string][]string `json:"covering,omitempty"`
-	Gates    []Opened            `json:"gates,omitempty"`
+	Opened   []Opened            `json:"gates,omitempty"`
 	// Round and Wave number the pass's round or gated wave; 0 means none.
 	Round int `json:"round,omitempty"`
 	Wave  int `json:"wave,omitempty"`
-	// Asked is the gate of the round or wave, or nil if earlier approvals cover it. It is added to
-	// Gates when it opens.
-	Asked      *Opened  `json:"asked,omitempty"`
+	// ApprovedBy are the users who opened the gate of that round or wave.
 	ApprovedBy []string `json:"approvedBy,omitempty"`
-	// Moved has the changed reads, by member.
+	// Moved has, by root, the upstream outputs that changed after its previous plan.
 	Moved map[string][]run.InputRead `json:"moved,omitempty"`
-	// Component is set in Apply.ComponentGates. Unenforced is set only in runs that an earlier
-	// version stored, and keeps the gate closed.
-	Component  string   `json:"component,omitempty"`
-	Unenforced []string `json:"unenforced,omitempty"`
-	// Code says why the pass's gate is closed.
-	Code gate.Code `json:"reasonCode,omitempty"`
-	// Closed explains Code at the main gate or a root's gate, without the approve command.
-	Closed string `json:"closed,omitempty"`
-	// Missing are the owners and waivers that the closed gate lacks.
-	Missing []gate.Need `json:"missing,omitempty"`
 }
-
-// waits reports whether the pass's gate is closed.
-func (p *Pass) waits() bool { return p.Asked != nil && len(p.Gates) == 0 }
 
 // Opened is a gate of the apply's op that let a pass apply.
 type Opened struct {
@@ -66,9 +50,9 @@ type Opened struct {
 func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 
 // newState is the state machine of a set.
-func (a *attempt) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
+func (a *Apply) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
-		Commit: a.commit, Base: a.base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
+		Commit: a.Commit, Base: a.Base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
 		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.links(set),
 	})
 }
@@ -94,17 +78,29 @@ func (a *Apply) Passes() run.Passes {
 }
 
 // Further returns the plans after the main pass: the later passes, then the gates of components and roots.
-func (a *Apply) Further() []*Pass { return slices.Concat(a.Later, a.ComponentGates, a.RootGates) }
+func (a *Apply) Further() []*Pass {
+	passes := slices.Clone(a.Later)
+	for _, g := range slices.Concat(a.Gates.componentGates(), a.Gates.OfKind(applygates.Root)) {
+		passes = append(passes, g.Part)
+	}
+	return passes
+}
+
+// AllPasses returns the main pass and the later ones, whether or not they have started.
+func (a *Apply) AllPasses() []*Pass { return slices.Concat([]*Pass{&a.Pass}, a.Later) }
 
 // begin makes a new pass the current one.
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
-	ex.pass, ex.apply.Later = p, append(ex.apply.Later, p)
-	return ex.in.Journal.Save(ctx, ex.apply.Apply)
+	if ex.apply.current() != p { // asking its gate has already added a round or a wave
+		ex.apply.Later = append(ex.apply.Later, p)
+	}
+	ex.pass = p
+	return save(ctx, ex.in.Journal, ex.apply)
 }
 
-// admitPass reports whether the gate of a round or a wave lets its pass start. If not, it adds the pass
-// to the apply with all its members held.
+// admitPass reports whether the gate of a round or a wave lets its pass start. It adds the pass to
+// the apply, with all its roots held if the gate is closed.
 func (ex *execution) admitPass(ctx context.Context, g applygates.Gate, p *Pass) (open bool, err error) {
 	a := ex.apply
 	g.Digest, err = changeset.WaveDigest(p.Set.Document.Members)
@@ -126,7 +122,6 @@ func (ex *execution) admitPass(ctx context.Context, g applygates.Gate, p *Pass) 
 			return false, err
 		}
 	}
-	a.Later = append(a.Later, p)
 	return false, nil
 }
 
@@ -164,7 +159,7 @@ func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (stri
 
 // checkPassBy decides the gates and merges that the pass relies on, by the rules of k.
 func (ex *execution) checkPassBy(ctx context.Context, k asker, snap *ledger.Snapshot) (string, error) {
-	return k.checkApprovals(ctx, snap, ex.pass.Gates, ex.pass.Set, func(merge string) bool {
+	return k.checkApprovals(ctx, snap, ex.pass.Opened, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})
 }

@@ -20,7 +20,7 @@ func (rn *runner) plan(ctx context.Context) error {
 		return err
 	}
 	switch {
-	case a.ended():
+	case a.endedEarly:
 		err := rn.listMerges(ctx)
 		a.stopMembers(rn.Now())
 		return err
@@ -72,8 +72,13 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	if err := errors.Join(a.followRoots(ctx, rn.in, rn.session, left), a.leaveOutFrozen()); err != nil {
 		return err
 	}
-	if err := a.reportPlan(); err != nil {
+	if err := reportPlan(a); err != nil {
 		return err
+	}
+	a.Rounds = a.Before.Rounds
+	a.Status = report.Planned // also after a failed plan, because other roots may still apply
+	if len(a.Set.Members) == 0 {
+		a.Status = report.Nothing
 	}
 	a.followRecord(a.Stopped)
 	a.Before.mark(a.Set)
@@ -123,8 +128,8 @@ func (rn *runner) planMembers(ctx context.Context) error {
 func (rn *runner) checkOut(ctx context.Context, dir string) (err error) {
 	a := rn.apply
 	in := rn.in
-	rn.session, err = planning.SessionAt(ctx, rn.Stage, a.commit, in.Member, dir, planning.PlanInput{
-		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.base, Head: a.commit, Tried: a.Tried, States: a.States,
+	rn.session, err = planning.SessionAt(ctx, rn.Stage, a.Commit, in.Member, dir, planning.PlanInput{
+		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Base, Head: a.Commit, Tried: a.Tried, States: a.States,
 		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(), Components: a.Correction.components(), Roots: a.Correction.addresses(),
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})

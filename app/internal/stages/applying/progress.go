@@ -26,7 +26,7 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 
 // followRoots brings the records up to date with renamed or left-out roots, and renamed environments. It stores
 // them at once, so that notes and other runs know the new names too.
-func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
+func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		for _, name := range session.Scope.Former {
 			former, err := repository.ReadEnv(snap, a.Prefix, name)
@@ -89,7 +89,7 @@ func (ex *execution) storePause(ctx context.Context) error {
 // recordStops records why an apply that did not start has ended.
 func (rn *runner) recordStops(ctx context.Context) error {
 	a := rn.apply
-	if a.decided == nil || a.outcome == report.Nothing || a.skippedWave(a.outcome) || len(rn.in.overlap.Running) > 0 {
+	if a.decided == nil || a.Status == report.Nothing || WaveSkipped(a) || len(rn.in.overlap.Running) > 0 {
 		return nil
 	}
 	return repository.Pushed(rn.in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
@@ -129,7 +129,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 }
 
 // recordPart records how far an apply has got with its own members, without counting its commit as applied.
-func (a *attempt) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
+func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
 	facts := a.facts()
 	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
@@ -148,7 +148,7 @@ func (a *attempt) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end root
 }
 
 // partFiles records an apply by root that finished only some members, unless it repeats the last such record.
-func (a *attempt) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
+func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
 	part := a.applyRecord(snap, record.ViaNothing, timestamp)
 	if len(a.usedApprovers()) > 0 {
 		part = a.applyRecord(snap, a.State.Via, timestamp)
@@ -175,7 +175,7 @@ func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, err
 
 // writeApplied records that every member is up to date, with the plan, unless that is recorded. It may
 // release held, which can be nil.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *attempt, line []git.Commit, via string, held *stage.SharedLease) error {
+func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
 	known, err := site.Ledger.Offline(ctx) // it has what became of the plans at this apply's gates
 	if err != nil {

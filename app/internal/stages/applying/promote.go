@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -41,15 +40,18 @@ func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, err
 		if err := p.do(ctx, p.findRelease, p.planRelease); err != nil {
 			return err
 		}
-		a = p.result()
+		a = p.apply
 		switch {
-		case p.apply.ended():
+		case p.apply.endedEarly:
 			return nil
 		case in.DryRun:
 			return p.openRelease(ctx)
 		}
 		return p.do(ctx, p.openRelease, p.readAuthors, p.traceRelease, p.readAttempts, p.decide, p.refuseRevoked, p.execute, p.record)
 	})
+	if a != nil {
+		writeReport(a)
+	}
 	return a, err
 }
 
@@ -92,7 +94,7 @@ func (p *promoter) findRelease(ctx context.Context) error {
 		return err
 	}
 	a.Release = &Release{
-		AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Waiting: map[string]guards.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{},
+		AppliesOnMerge: t.Policy.Env.ApplyOnMerge, AtGate: map[string]bool{},
 	}
 	if t.records.Attempted() == t.Commit {
 		a.Release.Rounds = t.records.Attempt.Rounds
@@ -134,7 +136,7 @@ func (p *promoter) planRelease(ctx context.Context) error {
 	if err := p.planTarget(ctx); err != nil {
 		return err
 	}
-	if p.apply.ended() {
+	if p.apply.endedEarly {
 		return repository.Refusef("%s", p.apply.planFailure())
 	}
 	return nil
@@ -209,7 +211,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 
 // canCheck is false if the approvals of merges depend on a forge, and there is none.
 func (p *promoter) canCheck(policy guards.Policy) bool {
-	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.commit, p.in.Member), policy.Env.Gate).Signed()
+	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.Commit, p.in.Member), policy.Env.Gate).Signed()
 	return p.in.Site.Forge != nil || !needsForge
 }
 
@@ -221,7 +223,7 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 		upstream[name] = a.Upstream[name]
 	}
 	a.Release.gates.Authors, err = recording.Deployment{
-		Site: p.in.Site, Member: a.Member, Policy: p.ofMerges, Commit: a.commit, Base: a.base, Upstream: upstream, Release: true,
+		Site: p.in.Site, Member: a.Member, Policy: p.ofMerges, Commit: a.Commit, Base: a.Base, Upstream: upstream, Release: true,
 		Warn: func(text string) { a.Warnings = lists.Union(a.Warnings, []string{text}) },
 	}.Authors(ctx)
 	return err
@@ -230,7 +232,7 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 // traceRelease reads the history that a green apply of the commit would have.
 func (p *promoter) traceRelease(ctx context.Context) error {
 	in := p.in
-	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Member: in.Member, Commit: p.apply.commit, Base: p.apply.base})
+	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Member: in.Member, Commit: p.apply.Commit, Base: p.apply.Base})
 	snap, snapErr := in.Site.Ledger.Snapshot(ctx)
 	if err := errors.Join(targetErr, snapErr); err != nil {
 		return err
@@ -255,8 +257,8 @@ func (p *promoter) refuseRevoked(ctx context.Context) error {
 	}
 	snap, err := p.in.Site.Ledger.Snapshot(ctx)
 	var opened gate.Verdict
-	if err == nil && len(a.Gates) > 0 {
-		opened, err = p.asker().recheck(ctx, snap, a.Gates[0], a.Set)
+	if err == nil && len(a.Opened) > 0 {
+		opened, err = p.asker().recheck(ctx, snap, a.Opened[0], a.Set)
 	}
 	if why := a.facts().Revoked(p.onMerge, cmp.Or(opened.Basis, &gate.Record{}).Timestamp); err == nil && why != "" {
 		return repository.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)

@@ -2,18 +2,16 @@ package applying
 
 import (
 	"context"
-	"maps"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/resume"
 )
 
@@ -23,14 +21,9 @@ type Release struct {
 	AppliesOnMerge bool `json:"appliesOnMerge"`
 	// Sources has each component's source hash.
 	Sources map[string]digest.Digest `json:"sources"`
-	// Waiting and Open are the closed and opened gates, by component.
-	Waiting map[string]guards.GateAnswer `json:"waiting"`
-	Open    []resume.Gate                `json:"open"`
-	// Passed has every gate that an approval opened, for the apply record.
-	Passed []record.Gate `json:"passed,omitempty"`
-	// Plans has the plans at closed gates, by component.
-	Plans map[string]*planning.PlanSet `json:"-"`
-	// AtGate are the members that wait at one of them.
+	// Open lists the approvals of component gates, for the resume record.
+	Open []resume.Gate `json:"open"`
+	// AtGate are the roots that wait at such a gate.
 	AtGate map[string]bool `json:"atGate"`
 	// Rounds maps members held by an earlier promote to their round, or to 0 if none was requested yet.
 	Rounds map[string]int `json:"rounds"`
@@ -44,37 +37,16 @@ func (r *Release) Plan(a *Apply) (fanout.Plan, error) {
 	return fanout.Derive(r.components, a.Set.Selection, r.Sources)
 }
 
-// closedGates returns those of components and owners. r may be nil.
-func (r *Release) closedGates() (all []GatedPlan) {
-	if r == nil {
-		return nil
-	}
-	for _, component := range slices.Sorted(maps.Keys(r.Waiting)) {
-		w := r.Waiting[component]
-		g := GatedPlan{Gate: applygates.Gate{
-			Kind: releaseKind(w.Gate), Op: w.Op, Name: w.Gate, Component: component, Digest: w.Digest, State: applygates.Closed, Code: w.Code, Reason: w.Reason,
-		}}
-		if set := r.Plans[component]; set != nil && digest.Same(set.Document.Digest, w.Digest) {
-			g.Plan = set
+// closedInRelease returns the gates at which the components of a release wait, by component.
+func closedInRelease(gates GateList) (all []GatedPlan) {
+	for _, g := range gates.Where(func(g AskedGate) bool { return g.Answer != nil }) {
+		closed := GatedPlan{Gate: g.Gate}
+		if set := g.Part.Set; set != nil && digest.Same(set.Document.Digest, g.Digest) {
+			closed.Plan = set
 		}
-		all = append(all, g)
+		all = append(all, closed)
 	}
-	return all
-}
-
-// openGates returns those of components and owners. r may be nil.
-func (r *Release) openGates() (all []GatedPlan) {
-	if r == nil {
-		return nil
-	}
-	for i, passed := range r.Passed {
-		if slices.Contains(r.Passed[:i], passed) { // it is asked before each step
-			continue
-		}
-		g := applygates.FromRecord(releaseKind(passed.Gate), passed)
-		g.Component = passed.Op
-		all = append(all, GatedPlan{Gate: g})
-	}
+	slices.SortFunc(all, func(x, y GatedPlan) int { return strings.Compare(x.Component, y.Component) })
 	return all
 }
 
@@ -91,7 +63,8 @@ func releaseKind(name string) applygates.Kind {
 func (ex *execution) releaseRequest(step stepref.Ref) (_ request, needed bool) {
 	a := ex.apply
 	g := applygates.Gate{Kind: applygates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
-	if at := ex.pass.Asked; at != nil && a.byComponents() && a.opOf(*at) == g.Op && at.Base == g.Name {
+	round, inRound := a.gateOf(ex.pass)
+	if inRound && a.byComponents() && round.Op == g.Op && round.Base == g.Name {
 		return request{}, false
 	}
 	set := ex.pass.Set
@@ -105,7 +78,7 @@ func (ex *execution) releaseRequest(step stepref.Ref) (_ request, needed bool) {
 	r.Digest = set.Document.Digest
 	r.members = guarded(step, set)
 	if len(r.members) == 0 {
-		delete(a.Release.Waiting, g.Component)
+		a.Gates = a.Gates.Without(holdsComponent(g.Component))
 		return request{}, false
 	}
 	return r, true

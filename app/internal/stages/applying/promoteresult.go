@@ -33,7 +33,7 @@ func (a *Apply) ShutGates() (all []Shut) {
 			continue
 		}
 		if g.Component != "" {
-			all = append(all, Shut{Set: g.Plan, GateAnswer: a.Release.Waiting[g.Component], OfComponent: true})
+			all = append(all, Shut{Set: g.Plan, GateAnswer: *a.Gates.AnswerFor(g.Component), OfComponent: true})
 			continue
 		}
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
@@ -52,13 +52,13 @@ func (a *Apply) planFailure() string {
 			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
 		}
 	}
-	return "planning failed, so nothing is released: " + a.Report.Message
+	return "planning failed, so nothing is released: " + a.Message
 }
 
 // printRelease prints the release's contents.
 func (a *Apply) printRelease(session *planning.Session) {
-	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Report.Head, a.Report.Env, a.Report.Base))
-	for _, m := range a.Report.Green.Merges {
+	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Commit, a.Policy.Env.Name, a.Base))
+	for _, m := range a.Included {
 		switch {
 		case m.PR == nil:
 			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
@@ -73,8 +73,8 @@ func (a *Apply) printRelease(session *planning.Session) {
 	for i, wave := range a.Set.Selection.Waves {
 		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
 	}
-	if !a.Report.Digest.IsZero() {
-		session.Progress(fmt.Sprintf("plan: %s", a.Report.Digest))
+	if !a.digest().IsZero() {
+		session.Progress(fmt.Sprintf("plan: %s", a.digest()))
 	}
 }
 
@@ -94,19 +94,20 @@ func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 		r.Settle(name, result.Status, map[string]digest.Value{})
 		out.Results = append(out.Results, result)
 	}
-	out.Status = r.Status(a.Report.Status == report.Refused || a.Report.Status == report.Waiting)
+	out.Status = r.Status(a.Status == report.Refused || a.Status == report.Waiting)
 	return r, out, nil
 }
 
 // componentResult returns a component's result; settled is false if it was not reached.
 func (a *Apply) componentResult(name string) (result executor.ComponentResult, settled bool) {
 	result = executor.ComponentResult{Component: name, Status: fanout.OK, Records: []executor.StepRecord{}}
-	if closed, waits := a.Release.Waiting[name]; waits {
-		result.Gate, result.Status = &closed, fanout.Gated
+	if closed := a.Gates.AnswerFor(name); closed != nil {
+		result.Gate = new(*closed)
+		result.Status = fanout.Gated
 	}
 	passes := a.Passes()
 	if passes == nil {
-		return result, a.Report.Status == report.Nothing
+		return result, a.Status == report.Nothing
 	}
 	var waits []string
 	for _, u := range a.Set.Units {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/run"
@@ -44,7 +45,7 @@ func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Ga
 
 // allowed authorises members without a release-wide gate; their own gates are checked when they
 // start. A held member still needs its round, if there is any gate.
-func (a *attempt) allowed(set *planning.PlanSet) cover.Report {
+func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
 	for _, m := range set.Document.Members {
@@ -63,12 +64,12 @@ func (a *attempt) allowed(set *planning.PlanSet) cover.Report {
 
 // isOpened reports whether the member's round opened in this apply.
 func (a *Apply) isOpened(member string) bool {
-	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.Asked != nil && !p.waits() && p.Set.Members[member] != nil })
+	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return a.gateState(p) == applygates.Open && p.Set.Members[member] != nil })
 }
 
 // roundGate returns the base gate of a member's round: the preceding gate in its component, or else
 // the release's first, if any.
-func (a *attempt) roundGate(member string) []stepref.Ref {
+func (a *Apply) roundGate(member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	var own []stepref.Ref
 	for _, g := range gatesIn(a.components[m.Component]) {
@@ -92,7 +93,7 @@ func (a *attempt) roundGate(member string) []stepref.Ref {
 func (a *Apply) waitingElsewhere(passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {
-		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return p.waits() && p.Set.Members[name] != nil })
+		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return a.gateState(p) == applygates.Closed && p.Set.Members[name] != nil })
 		if asked || slices.Contains(a.AtGate, name) || a.Stops[name].Cause != "" {
 			names = append(names, name)
 		}
@@ -152,7 +153,7 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 		n = max(n, a.Release.Rounds[name])
 	}
 	for _, p := range a.Later {
-		if p.Asked != nil && !p.waits() && a.opOf(*p.Asked) == at.Op && p.Asked.Base == at.Base {
+		if g, _ := a.gateOf(p); g.State == applygates.Open && g.Op == at.Op && g.Base == at.Base {
 			n = max(n, p.Round+1)
 		}
 	}
@@ -160,7 +161,7 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 }
 
 // heldForRounds returns the members that need a round, with its number.
-func (a *attempt) heldForRounds() map[string]int {
+func (a *Apply) heldForRounds() map[string]int {
 	if !a.byComponents() {
 		return nil
 	}
@@ -177,7 +178,7 @@ func (a *attempt) heldForRounds() map[string]int {
 	}
 	for _, p := range a.Later {
 		for name := range p.Set.Members {
-			if p.waits() {
+			if a.gateState(p) == applygates.Closed {
 				pending[name] = p.Round
 			}
 		}

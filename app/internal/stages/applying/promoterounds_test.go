@@ -16,10 +16,10 @@ import (
 
 // released builds a release. The step "root" applies the component's member, and any other name is
 // a gate.
-func released(t *testing.T, waves [][]string, steps map[string][]string) *attempt {
+func released(t *testing.T, waves [][]string, steps map[string][]string) *Apply {
 	t.Helper()
-	a := &attempt{components: map[string]*project.Component{}}
-	a.Apply = &Apply{Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
+	a := &Apply{Release: &Release{Rounds: map[string]int{}, AtGate: map[string]bool{}}}
+	a.components = map[string]*project.Component{}
 	a.Set = &planning.PlanSet{Selection: graph.Selection{Waves: waves}, Members: map[string]*planning.PlannedMember{}}
 	for _, name := range a.Set.Selection.Order() {
 		c := &project.Component{Name: name, Deploy: []project.DeployPhase{{Name: "Apply"}}}
@@ -81,9 +81,10 @@ func TestAttemptStoresPendingRounds(t *testing.T) {
 	}
 	a.State.Members["shop"].Status = run.Held
 	a.State.Members["shop"].Reads = []run.InputRead{{From: "net", Output: "cidr"}}
-	waiting := &Pass{Round: 4, Asked: &Opened{Op: "web", Base: "go-live"}, Set: &planning.PlanSet{Members: map[string]*planning.PlannedMember{"app": nil}}}
+	waiting := &Pass{Round: 4, Set: &planning.PlanSet{Members: map[string]*planning.PlannedMember{"app": nil}}}
 	waiting.State = run.State{Order: []string{"app"}, Members: map[string]*run.MemberState{"app": {Member: "app", Status: run.Held}}}
 	a.Later = []*Pass{waiting}
+	a.Gates = GateList{{Gate: applygates.Gate{Kind: applygates.Round, Op: "web", Base: "go-live", State: applygates.Closed}, Later: 1}}
 	if diff := cmp.Diff(map[string]int{"app": 4, "late": 3, "shop": 0}, a.heldForRounds()); diff != "" {
 		t.Errorf("while a round waits (-want +got):\n%s", diff)
 	}
@@ -91,7 +92,7 @@ func TestAttemptStoresPendingRounds(t *testing.T) {
 	if n := a.roundAt(at, []string{"late"}); n != 3 {
 		t.Errorf("late is asked for in round %d, want the 3 it was asked for in", n)
 	}
-	waiting.Gates = []Opened{*waiting.Asked} // it opened
+	a.Gates[0].State = applygates.Open
 	if n := a.roundAt(at, []string{"late"}); n != 5 {
 		t.Errorf("after round 4 comes round %d", n)
 	}
@@ -107,13 +108,16 @@ func TestRoundsHaveSeparateStatuses(t *testing.T) {
 	for op, status := range map[string]run.Status{"web": run.Applied, "api": run.Failed} {
 		at := Opened{Op: op, Gate: "go-live-round-2", Base: "go-live"}
 		state := run.State{Order: []string{op}, Members: map[string]*run.MemberState{op: {Member: op, Status: status}}}
-		p := &Pass{Set: &planning.PlanSet{Document: &changeset.Document{}}, Round: 2, Asked: &at, Gates: []Opened{at}, State: state}
+		p := &Pass{Set: &planning.PlanSet{Document: &changeset.Document{}}, Round: 2, Opened: []Opened{at}, State: state}
 		a.Later = append(a.Later, p)
-		a.reportGate(a.gateOf(applygates.Round, p))
+		round := applygates.Gate{Kind: applygates.Round, Op: op, Name: at.Gate, Base: at.Base, Number: 2, State: applygates.Open}
+		a.Gates = append(a.Gates, AskedGate{Gate: round, Later: len(a.Later)})
+		g, _ := a.gateOf(p)
+		a.reportGate(g)
 	}
 	a.reportGates()
 	got := map[string]report.WaveStatus{}
-	for _, r := range a.Report.Rounds {
+	for _, r := range a.Rounds {
 		got[r.Op] = r.Status
 	}
 	want := map[string]report.WaveStatus{"web": report.WaveApplied, "api": report.WaveFailed}

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
@@ -19,7 +20,7 @@ import (
 func votesKey(member string) string { return "votes for " + member }
 
 // readQuorum reads the approvals of single people, and notes the merges that older gates have approved.
-func (a *attempt) readQuorum(ctx context.Context, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
+func (a *Apply) readQuorum(ctx context.Context, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
 	if a.Set == nil || a.Set.Document == nil {
 		return nil
 	}
@@ -28,15 +29,15 @@ func (a *attempt) readQuorum(ctx context.Context, approvals history.Approvals, s
 	older := a.quorum
 	older.Votes = older.Votes.Where(func(v rootstate.Vote) bool { return included.Position(v.Commit) > 0 })
 	for _, m := range included.Merges {
-		if _, own := a.mergeApprovers[m.Commit]; !own {
-			a.setApprovedAtGates(m.Commit, applygates.ApprovedAtGates(included, older, m, a.Members).Names())
+		if _, own := a.mergeApprovers(m.Commit); !own {
+			a.Included[a.position(m.Commit)].ApprovedBy = applygates.ApprovedAtGates(included, older, m, a.Members).Names()
 		}
 	}
 	return err
 }
 
 // noteVotes stores the votes that count for each member that is uncovered, or covered by them.
-func (a *attempt) noteVotes(covered cover.Report) {
+func (a *Apply) noteVotes(covered cover.Report) {
 	if len(a.quorum.Votes) == 0 {
 		return
 	}
@@ -67,12 +68,12 @@ func (a *Apply) voteKeys(members []string) (keys []string) {
 }
 
 // awaitingVotes returns the members of a gate's plan for which approvals of other plans can count.
-func (a *attempt) awaitingVotes(g GatedPlan) (members []string) {
+func (a *Apply) awaitingVotes(g GatedPlan) (members []string) {
 	if g.Kind != applygates.Main && g.Kind != applygates.Root {
 		return nil
 	}
-	for _, v := range a.covered.Uncovered() {
-		if g.Plan.Members[v.Member] != nil && !a.isHole(v.Member) {
+	for _, v := range a.Cover {
+		if v.Status == report.Uncovered && g.Plan.Members[v.Member] != nil && !a.isHole(v.Member) {
 			members = append(members, v.Member)
 		}
 	}
@@ -80,7 +81,7 @@ func (a *attempt) awaitingVotes(g GatedPlan) (members []string) {
 }
 
 // withVotes calls [applygates.WithVotes] with those of some valid votes that count at a gate.
-func (a *attempt) withVotes(v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
+func (a *Apply) withVotes(v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
 	counting := map[string]rootstate.Votes{}
 	for _, member := range a.awaitingVotes(g) {
 		keys := a.voteKeys([]string{member})
@@ -113,7 +114,7 @@ func (k asker) checkVotes(ctx context.Context, snap *ledger.Snapshot, counts fun
 }
 
 // lacksQuorum names an unfinished member of the current pass whose votes do not suffice, or returns "".
-func (a *attempt) lacksQuorum(valid rootstate.Votes, needed int) string {
+func (a *Apply) lacksQuorum(valid rootstate.Votes, needed int) string {
 	p := a.current()
 	for _, member := range p.State.Order {
 		own := valid.Where(func(v rootstate.Vote) bool { return slices.Contains(p.Covering[history.KeyOf(&v.Merge)], member) })

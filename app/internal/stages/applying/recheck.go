@@ -105,9 +105,9 @@ func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string
 
 // CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new approval.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
-	k := asker{st, site, restore(a)}
+	k := asker{st, site, a}
 	if a.Release == nil {
-		if n, err := a.records(snap).CountAtGates(k.apply.scope()); err != nil || n != a.EarlierApprovals {
+		if n, err := a.records(snap).CountAtGates(k.apply.Scope()); err != nil || n != a.EarlierApprovals {
 			return err == nil, err
 		}
 	}
@@ -122,7 +122,7 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 // VerdictNow decides a closed gate again, for display. An approval or a revocation that leaves it closed starts no run.
 func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
 	lines, err := guards.GateLines(snap, a.Prefix, g.Op)
-	k := asker{st, site, restore(a)}
+	k := asker{st, site, a}
 	keys := a.voteKeys(k.apply.awaitingVotes(g))
 	if err != nil || len(keys) == 0 && !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
 		return gate.Verdict{Missing: g.Missing}, err
@@ -137,5 +137,5 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	return history.ReviewRule(ctx, site, StoredScope(a), gateName, doc)
+	return history.ReviewRule(ctx, site, a.Scope(), gateName, doc)
 }

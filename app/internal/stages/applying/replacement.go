@@ -23,13 +23,14 @@ func Replace(ctx context.Context, st *stage.Stage, in ApplyInput, r record.Repai
 		return rn.result(), err
 	}
 	a := rn.result()
-	if rn.apply.ended() {
+	if rn.apply.endedEarly {
 		return a, nil
 	}
 	if err := starting(a); err != nil {
 		return a, err
 	}
-	return a, rn.do(ctx, rn.execute, rn.record)
+	err := rn.do(ctx, rn.execute, rn.record)
+	return rn.result(), err
 }
 
 // ReplacementOf returns the request that a target carries out, or nil.
@@ -78,9 +79,8 @@ func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput)
 
 // LeftOut returns the dependents of a replacement's root that narrow has left out.
 func LeftOut(a *Apply) (names []string) {
-	commit := restore(a).commit
 	for name, stop := range a.Holds.Stopped {
-		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != commit {
+		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != a.Commit {
 			names = append(names, name)
 		}
 	}

@@ -1,93 +1,56 @@
 package applying
 
 import (
-	"slices"
+	"context"
 
-	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
+// writeReport copies the state of an apply into its report. Nothing is read back, except that the rows of
+// roots and the warnings collect their texts as the apply proceeds.
+func writeReport(a *Apply) {
+	r := &a.Report
+	r.Env = a.Policy.Env.Name
+	r.Member = a.Member
+	r.Head = a.Commit
+	r.Base = a.Base
+	r.Op = a.Op
+	r.Gate = a.Policy.Env.Gate
+	r.Status = a.Status
+	r.Refusal = a.Refusal
+	r.Message = a.Message
+	r.Approval = a.Approval
+	r.Resumed = a.Resumed
+	r.Rounds = a.Rounds
+	r.Waves = a.Waves
+	if r.Green == nil {
+		r.Green = &report.Green{}
+	}
+	r.Green.Commit = a.Commit
+	r.Green.Base = a.Base
+	r.Green.Merges = a.Included
+	r.Green.Cover = a.Cover
+	r.Green.Hotfixes = hotfixRows(a.Gates)
+}
+
+// save stores an apply with an up-to-date report.
+func save(ctx context.Context, journal Journal, a *Apply) error {
+	writeReport(a)
+	return journal.Save(ctx, a)
+}
+
 // startReport starts the report of an apply that has no plan yet.
-func (a *attempt) startReport() (err error) {
+func startReport(a *Apply) (err error) {
 	a.Report, err = report.New(report.Apply, nil, nil)
-	a.reportTarget()
+	a.Report.Green = &report.Green{}
 	return err
 }
 
 // reportPlan starts the report again, with the plan.
-func (a *attempt) reportPlan() (err error) {
+func reportPlan(a *Apply) (err error) {
 	a.Report, err = a.Set.Report(report.Apply)
-	a.reportTarget()
-	a.Report.Rounds = a.Before.Rounds
-	if a.Report.Status == report.PlanFailed { // other members may still apply
-		a.Report.Status = report.Planned
-	}
+	a.Report.Green = &report.Green{}
 	return err
-}
-
-func (a *attempt) reportTarget() {
-	r := &a.Report
-	r.Env = a.Policy.Env.Name
-	r.Member = a.Member
-	r.Head = a.commit
-	r.Base = a.base
-	r.Op = a.Op
-	r.Gate = a.Policy.Env.Gate
-	r.Green = &report.Green{Commit: a.commit, Base: a.base}
-}
-
-// setMerges sets the merges that the apply includes. A commit may lack a record.
-func (a *attempt) setMerges(commits []string, records []record.Merge) {
-	a.merges = commits
-	a.Merges = records
-	a.mergeApprovers = map[string][]string{}
-	var rows []report.Merge
-	for _, m := range a.span().Merges {
-		rows = append(rows, recording.RowOf(m, true, ""))
-		if m.Approved != nil {
-			a.mergeApprovers[m.Commit] = m.Approval.ApprovedBy
-		}
-	}
-	a.Report.Green.Merges = rows
-}
-
-// setInvalid notes that the approval of a merge no longer counts.
-func (a *attempt) setInvalid(m record.Merge, why string) {
-	delete(a.mergeApprovers, m.Commit)
-	a.Report.Green.Merges[a.position(m.Commit)] = recording.RowOf(m, false, why)
-}
-
-// setApprovedAtGates names who has approved a merge that lacks its own approval, if anyone has.
-func (a *attempt) setApprovedAtGates(commit string, names []string) {
-	a.Report.Green.Merges[a.position(commit)].ApprovedBy = names
-}
-
-// setCover sets the verdicts of the main pass.
-func (a *attempt) setCover(covered cover.Report) {
-	a.covered = cover.Report{Members: slices.Clone(covered.Members)}
-	a.Report.Green.Cover = coverRows(covered)
-}
-
-// reportUncovered gives the verdict at an index a better reason, with a link to the changes that it names.
-func (a *Apply) reportUncovered(index int, reason, diff string) {
-	row := &a.Report.Green.Cover[index]
-	row.Reason = reason
-	row.Diff = diff
-}
-
-func (a *attempt) setApproval(approval report.Approval) {
-	a.approvedBy = approval.ApprovedBy
-	a.Report.Approval = approval
-}
-
-// setPartial names who counts so far for the members that wait for an approval.
-func (a *attempt) setPartial(names []string) { a.Report.Approval.Partial = names }
-
-func (a *attempt) addApprovers(names []string) {
-	a.approvedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.approvedBy, names))))
-	a.Report.Approval.ApprovedBy = a.approvedBy
 }
 
 // warn adds a warning about the plan.
@@ -99,40 +62,12 @@ func (a *Apply) warnOfState(text string) {
 	a.Report.StateChanges = append(a.Report.StateChanges, text)
 }
 
-// endAs ends an apply that has not started.
-func (a *attempt) endAs(status report.Status, message string) {
-	a.outcome = status
-	a.Report.Status = status
-	a.Report.Message = message
-}
-
-func (a *attempt) refuse(why report.Refusal, message string) {
-	a.endAs(report.Refused, message)
-	a.Report.Refusal = why
-}
-
-func (a *attempt) endAsUnplanned() {
+func (a *Apply) endAsUnplanned() {
 	a.endAs(report.PlanFailed, report.PlanFailedMessage(a.Report.Members))
 }
 
-// coverRows converts coverage verdicts for the report.
-func coverRows(r cover.Report) []report.Cover {
-	rows := make([]report.Cover, 0, len(r.Members))
-	for _, v := range r.Members {
-		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Code: v.Code, Reason: v.Reason}
-		if v.By != nil {
-			row.By = &report.CoverBy{PR: v.By.PR, Digest: v.By.Digest}
-			if v.By.AtGate || v.By.Partial {
-				row.By.Op = v.By.Op
-			}
-		}
-		rows = append(rows, row)
-	}
-	return rows
-}
-
 // endAsApplied ends an apply with nothing left to do as applied, for what earlier runs have done.
-func (a *attempt) endAsApplied() {
+func (a *Apply) endAsApplied() {
 	a.endAs(report.Applied, "")
 	for i := range a.Report.Members {
 		a.Report.Members[i].Status = report.MemberApplied

@@ -15,7 +15,7 @@ import (
 // conclude sets the report's final status.
 func (a *Apply) conclude() {
 	approveRoots := a.updateReport()
-	a.Report.Message = a.endMessage(a.reportStops(), approveRoots)
+	a.Message = a.endMessage(a.reportStops(), approveRoots)
 	a.Fresh = a.needsFresh() && !a.outOfRetries()
 }
 
@@ -46,17 +46,18 @@ func (a *Apply) retryLimitReason() string {
 
 // MarkCancelled puts the reason first in the message of an incomplete apply, and prevents an automatic retry.
 func MarkCancelled(a *Apply, cancelled error) {
-	r := &a.Report
-	if cancelled == nil || !a.Fresh && r.Status != report.Failed && r.Status != report.PlanFailed {
+	incomplete := a.Fresh || a.Status == report.Failed || a.Status == report.PlanFailed
+	if cancelled == nil || !incomplete {
 		return
 	}
 	if a.Fresh {
 		a.Fresh = false
-		r.Status = report.Failed
+		a.Status = report.Failed
 	}
 	a.Cancelled = cancelled.Error()
-	r.Cancelled = cancelled.Error()
-	r.Message = a.withCancel(r.Message)
+	a.Message = a.withCancel(a.Message)
+	a.Report.Cancelled = a.Cancelled
+	writeReport(a)
 }
 
 // withCancel starts a message with who cancelled a server's run, once.
@@ -71,8 +72,11 @@ func (a *Apply) withCancel(message string) string {
 // asks for the approval of waiting roots.
 func (a *Apply) updateReport() string {
 	a.Report.Take(a.Passes())
+	if status, done := report.StatusOf(a.Passes()); done {
+		a.Status = status
+	}
 	if a.endsWaiting() {
-		a.Report.Status = report.Waiting
+		a.Status = report.Waiting
 	}
 	a.reportGroups()
 	return a.reportGates()
@@ -82,16 +86,19 @@ func (a *Apply) updateReport() string {
 func (a *Apply) SoFar() report.Report {
 	now := *a
 	now.Report.Members = slices.Clone(a.Report.Members)
-	now.Report.Rounds = slices.Clone(a.Report.Rounds)
+	now.Rounds = slices.Clone(a.Rounds)
 	now.updateReport()
-	now.Report.Status = a.Report.Status
+	shown := &now.Report
+	shown.Status = a.Status
+	shown.Rounds = now.Rounds
+	shown.Waves = now.Waves
 	return now.Report
 }
 
 // reportGroups adds the group outcomes of all passes to the report.
 func (a *Apply) reportGroups() {
 	a.Report.Groups = nil
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for _, p := range a.AllPasses() {
 		if p.Set == nil {
 			continue
 		}
@@ -114,7 +121,7 @@ func (a *Apply) reportGroups() {
 // AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.
 func (a *Apply) AllWarnings() []string {
 	all := lists.Union(slices.Clone(a.Warnings), a.Report.Warnings)
-	for i, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for i, p := range a.AllPasses() {
 		if p.Set == nil {
 			continue
 		}

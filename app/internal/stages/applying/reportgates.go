@@ -14,23 +14,24 @@ import (
 )
 
 // refuseAt refuses the apply at its closed main gate.
-func (a *attempt) refuseAt(c applygates.Closure, covered cover.Report) {
+func (a *Apply) refuseAt(c applygates.Closure, covered cover.Report) {
 	if c.Code != gate.CodeUnknownInputs {
 		a.Report.Green.Approve = c.Line.Comment()
 	}
 	a.refuse(applygates.Refuse(c, covered, a.Correction != nil))
 }
 
-func (a *Apply) reportHotfix(g GatedPlan) {
-	line := LineAt(a, g)
-	row := report.Hotfix{Component: g.Component, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Sign: line.Sign}
-	a.Report.Green.Hotfixes = append(a.Report.Green.Hotfixes, row)
+func hotfixRows(gates GateList) (rows []report.Hotfix) {
+	for _, g := range gates.OfKind(applygates.Hotfix) {
+		rows = append(rows, report.Hotfix{Component: g.Component, Op: g.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Sources, Sign: g.Signed})
+	}
+	return rows
 }
 
 // reportGates brings the report's rounds and waves up to date. It returns the message that asks for the
 // approval of waiting roots.
 func (a *Apply) reportGates() (message string) {
-	a.Report.Rounds = slices.DeleteFunc(slices.Clone(a.Report.Rounds), func(r report.Round) bool { return r.Roots })
+	a.Rounds = slices.DeleteFunc(slices.Clone(a.Rounds), func(r report.Round) bool { return r.Roots })
 	for _, g := range a.reached() {
 		switch {
 		case g.Pass == nil: // the main gate is the report's own, and a release has its gates in its results
@@ -39,23 +40,23 @@ func (a *Apply) reportGates() (message string) {
 		case g.Kind == applygates.Component:
 			a.reportGate(g)
 		case g.Kind == applygates.Root && g.State == applygates.Closed:
-			a.Report.Rounds = append(a.Report.Rounds, a.gateRow(g))
+			a.Rounds = append(a.Rounds, a.gateRow(g))
 			if g.Component == "" {
 				line := LineAt(a, g)
 				a.Report.Green.Approve = line.Comment()
-				message = whyRootsWait(g, a.Report.Green.Cover) + line.Advice()
+				message = whyRootsWait(g, a.Cover) + line.Advice()
 			}
 		}
 	}
-	a.Report.Waves = a.waveRows()
+	a.Waves = a.waveRows()
 	return message
 }
 
 // reportGate adds the row of a round or of a component's gate.
 func (a *Apply) reportGate(g GatedPlan) {
-	rows := slices.DeleteFunc(slices.Clone(a.Report.Rounds), g.replaces)
+	rows := slices.DeleteFunc(slices.Clone(a.Rounds), g.replaces)
 	rows = append(rows, a.gateRow(g))
-	a.Report.Rounds = rows
+	a.Rounds = rows
 }
 
 func (a *Apply) gateRow(g GatedPlan) report.Round {
@@ -82,7 +83,7 @@ func (a *Apply) componentStatus(component string) report.WaveStatus {
 	switch _, failed := a.endOf(component); {
 	case a.deployed(component):
 		return report.WaveApplied
-	case failed && a.Report.Status == report.Failed:
+	case failed && a.Status == report.Failed:
 		return report.WaveFailed
 	}
 	return report.WaveNotStarted
@@ -106,13 +107,13 @@ func roundMembers(p *Pass) (members []report.RoundMember) {
 // numbers its own rounds.
 func (a *Apply) endRound(g GatedPlan) {
 	state := &g.Pass.State
-	for i := range a.Report.Rounds {
-		row := &a.Report.Rounds[i]
+	for i := range a.Rounds {
+		row := &a.Rounds[i]
 		if row.Op != g.Op || row.Gate != g.Name || row.Status == report.WaveWaiting {
 			continue
 		}
 		switch result, done := state.Done(); {
-		case done && result == run.ResultFailed, a.failedUnder(g.Pass.Gates[0]):
+		case done && result == run.ResultFailed, a.failedUnder(g.Pass.Opened[0]):
 			row.Status = report.WaveFailed
 		case state.Halted != "":
 			row.Status = report.WaveBlocked
@@ -126,7 +127,7 @@ func (a *Apply) endRound(g GatedPlan) {
 func (a *Apply) failedUnder(g Opened) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool {
 		result, _ := p.State.Done()
-		return result == run.ResultFailed && slices.Contains(p.Gates, g)
+		return result == run.ResultFailed && slices.Contains(p.Opened, g)
 	})
 }
 
@@ -154,7 +155,7 @@ func (a *Apply) waveRows() (rows []report.Wave) {
 	if !a.gated() || a.Set == nil || len(a.State.Members) == 0 {
 		return nil
 	}
-	for i, components := range a.Report.Selection.Waves {
+	for i, components := range a.Set.Selection.Waves {
 		if a.byRoot() {
 			rows = append(rows, a.waveRowByRoot(i+1, components))
 			continue
@@ -171,18 +172,19 @@ func (a *Apply) waveRows() (rows []report.Wave) {
 
 func (a *Apply) waveRow(wave int, components []string) report.Wave {
 	row := report.Wave{Wave: wave, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave), Components: components, Status: a.waveStatus(wave)}
-	switch p := a.passOf(wave); {
+	p := a.passOf(wave)
+	switch {
 	case wave == 1:
 		row.Gate = a.Policy.Env.Gate
-		row.Digest = a.Report.Digest
+		row.Digest = a.digest()
 		row.Via = report.Via(a.State.Via)
-		row.ApprovedBy = a.Report.Approval.ApprovedBy
+		row.ApprovedBy = a.Approval.ApprovedBy
 	case p == nil:
-	case p.Asked == nil:
+	case a.gateState(p) == "":
 		row.Digest = p.State.Digest
 		row.Via = report.ViaCoverage
 	default:
-		g := a.gateOf(applygates.Wave, p)
+		g, _ := a.gateOf(p)
 		row.Digest = g.Digest
 		row.Code = g.Code
 		row.ApprovedBy = g.Approval.By

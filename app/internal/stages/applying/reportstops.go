@@ -28,13 +28,13 @@ func (a *Apply) reportStops() string {
 			row.Status = report.MemberHeld
 		}
 		if freeze := a.Holds.Freeze(m.Member); stop.Cause == record.Frozen && freeze != nil {
-			row.Reason += fmt.Sprintf(" (%q), until `chant unfreeze %s %s`", freeze.Reason, a.Report.Env, m.Member)
+			row.Reason += fmt.Sprintf(" (%q), until `chant unfreeze %s %s`", freeze.Reason, a.Policy.Env.Name, m.Member)
 		}
 		if stop.Cause == record.Unreachable {
-			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+			row.Reason += fmt.Sprintf("; once that step has ended, comment `chant apply %s %s` or run this again", a.Policy.Env.Name, m.Member)
 		}
 		if stop.Cause == record.Interrupted {
-			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Report.Env, m.Member)
+			row.Reason += fmt.Sprintf("; check what it has done, then comment `chant apply %s %s` or run this again", a.Policy.Env.Name, m.Member)
 		}
 		if slices.Contains([]record.Cause{record.Frozen, record.After, record.Reverted, record.Dependency}, stop.Cause) || stop.Cause.Lost() || stop.Busy() {
 			sentences = append(sentences, m.Member+" "+row.Reason+"."+mayExistSentence(m.MayExist))
@@ -94,7 +94,7 @@ func (a *Apply) errorOf(m report.Member) string {
 }
 
 // reportMayExist gives each member with an unended step the resources that the step was to create.
-func (a *attempt) reportMayExist(snap *ledger.Snapshot) error {
+func (a *Apply) reportMayExist(snap *ledger.Snapshot) error {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
 		for _, step := range facts.Unended(m.Member) {
@@ -110,7 +110,7 @@ func (a *attempt) reportMayExist(snap *ledger.Snapshot) error {
 
 // warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
 // and get the advice of the run that lost them.
-func (a *attempt) warnOfUnended(in ApplyInput) {
+func (a *Apply) warnOfUnended(in ApplyInput) {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
 		if a.Stops[m.Member].Cause.Lost() {

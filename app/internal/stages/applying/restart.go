@@ -13,8 +13,10 @@ import (
 // plans are missing, it requests a fresh apply.
 func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) (*Apply, error) {
 	var resumed *Apply
+	stored.transient = transient{}
+	defer writeReport(stored)
 	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
-		rn := &runner{Stage: st, in: in, lease: held, apply: restore(stored)}
+		rn := &runner{Stage: st, in: in, lease: held, apply: stored}
 		if err := in.Site.FetchBranch(ctx, stored.Branch); err != nil {
 			return err
 		}
@@ -66,6 +68,7 @@ func (a *Apply) Abandon(cause string) {
 	if a.Passes().Complete() {
 		a.Fresh = true // only the record remains
 	}
+	writeReport(a)
 }
 
 // plansMissing reports whether a pending step's saved plan is missing.

@@ -12,8 +12,8 @@ import (
 // ResumeRecord returns the progress of a started apply.
 func (a *Apply) ResumeRecord() resume.Record {
 	of := &resume.Apply{
-		Env: a.Report.Env, Op: a.Op, Gate: a.Report.Gate, Head: a.Report.Head, Base: a.Report.Base,
-		Digest: a.State.Digest, Via: a.State.Via, ApprovedBy: a.Report.Approval.ApprovedBy, Reads: a.reads(),
+		Env: a.Policy.Env.Name, Op: a.Op, Gate: a.Policy.Env.Gate, Head: a.Commit, Base: a.Base,
+		Digest: a.State.Digest, Via: a.State.Via, ApprovedBy: a.Approval.ApprovedBy, Reads: a.reads(),
 	}
 	r := resume.Record{Digest: a.FanOut, Waves: a.waveRows(), PrApply: of}
 	if a.Release != nil {
@@ -86,7 +86,7 @@ func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 // endOf reports whether a component completed or failed, in this run or an earlier one.
 func (a *Apply) endOf(component string) (whole, failed bool) {
 	whole = true
-	applied := a.Report.Resumed != nil && slices.Contains(a.Report.Resumed.Applied, component)
+	applied := a.Resumed != nil && slices.Contains(a.Resumed.Applied, component)
 	passes := a.Passes()
 	for _, name := range a.State.Order {
 		m := passes.Member(name)

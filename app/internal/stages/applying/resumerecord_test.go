@@ -80,7 +80,7 @@ func TestRecordIncludesAppliedRounds(t *testing.T) {
 func TestEarlierProgressSurvivesUntilAnApplyStarts(t *testing.T) {
 	t.Parallel()
 	given := &resume.Record{Completed: []string{"net"}}
-	planFailed := &Apply{Stopped: given, Report: report.Report{Status: report.PlanFailed}}
+	planFailed := &Apply{Stopped: given, Status: report.PlanFailed}
 	started := stoppedAfterARound(t)
 	tests := []struct {
 		name string
@@ -115,7 +115,7 @@ func TestResumedComponentsStayCompleted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.State, a.Later, a.Report.Resumed = s, nil, &report.Resumed{Applied: []string{"net"}}
+	a.State, a.Later, a.Resumed = s, nil, &report.Resumed{Applied: []string{"net"}}
 	for _, name := range []string{"net", "app"} { // neither has changes now
 		if err := a.State.Start(name); err != nil {
 			t.Fatal(err)
@@ -141,16 +141,16 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 		follow(a)
 		return a
 	}
-	first := next(func(a *Apply) { r := earlier.ResumeRecord(); restore(a).followRecord(&r) })
+	first := next(func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) })
 	first.State = stoppedAfterARound(t).State
 	for name, follow := range map[string]func(a *Apply){
-		"by a record": func(a *Apply) { r := earlier.ResumeRecord(); restore(a).followRecord(&r) },
+		"by a record": func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) },
 		"by the record that came next": func(a *Apply) {
 			r := first.ResumeRecord()
 			r.Completed = []string{"net", "app"}
-			restore(a).followRecord(&r)
+			a.followRecord(&r)
 		},
-		"by what is kept of the next": func(a *Apply) { restore(a).follow(first) },
+		"by what is kept of the next": func(a *Apply) { a.follow(first) },
 	} {
 		a := next(follow)
 		want := []run.InputRead{{From: "net", Output: "cidr", Planned: run.NotKept, Hash: "planned"}}
@@ -163,7 +163,7 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 	}
 	gated := &Apply{Op: earlier.Op, Policy: guards.Policy{Env: project.Env{WaveGate: "release"}}, Pass: Pass{Set: next(func(*Apply) {}).Set}}
 	r := earlier.ResumeRecord()
-	if restore(gated).followRecord(&r); len(gated.Before.Held) > 0 {
+	if gated.followRecord(&r); len(gated.Before.Held) > 0 {
 		t.Errorf("gated waves have no rounds, and %v are held for one", gated.Before.Held)
 	}
 }

@@ -80,13 +80,13 @@ func (in ApplyInput) stopped() *resume.Record {
 	return &r
 }
 
-func (a *attempt) place() resume.Place {
-	return resume.Place{Env: a.Policy.Env.Name, Op: a.Op, Gate: a.Policy.Env.Gate, Head: a.commit, Base: a.base, FanOut: a.FanOut, Promote: a.Release != nil}
+func (a *Apply) place() resume.Place {
+	return resume.Place{Env: a.Policy.Env.Name, Op: a.Op, Gate: a.Policy.Env.Gate, Head: a.Commit, Base: a.Base, FanOut: a.FanOut, Promote: a.Release != nil}
 }
 
 // followRecord loads a record's applied members and changed reads. The latter need a round even if
 // the record cannot be resumed.
-func (a *attempt) followRecord(r *resume.Record) {
+func (a *Apply) followRecord(r *resume.Record) {
 	if r == nil || r.Of(a.place()) != "" {
 		return
 	}
@@ -140,9 +140,9 @@ func plannedWith(reads []resume.Read) *planning.PlannedMember {
 }
 
 // appliedBefore returns the components that earlier runs applied. It only affects grouping.
-func (a *attempt) appliedBefore(r *resume.Record) []string {
+func (a *Apply) appliedBefore(r *resume.Record) []string {
 	names := slices.Clone(a.Before.Components)
-	if r != nil && r.Apply().Head == a.commit {
+	if r != nil && r.Apply().Head == a.Commit {
 		names = append(names, r.Completed...)
 	}
 	return names
@@ -192,7 +192,7 @@ func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover
 	}
 	progress := "resuming: the earlier approval covers the remaining changes"
 	if len(r.Completed) > 0 {
-		a.Report.Resumed = &report.Resumed{Applied: r.Completed}
+		a.Resumed = &report.Resumed{Applied: r.Completed}
 		progress = fmt.Sprintf("resuming: already applied %s; the rest applies under the original approvals", strings.Join(r.Completed, ", "))
 	}
 	if a.Unfinished != nil && a.Unfinished.ApprovedBy == nil { // an earlier release, or a crash, stored none
@@ -213,8 +213,8 @@ func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover
 	a.allow(r.Apply().Via, a.rely(covered))
 	if a.State.Via == record.ViaGate {
 		a.State.Digest = r.Apply().Digest
-		a.Gates = []Opened{{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}}
-		a.setApproval(report.Approval{Status: report.Approved, ApprovedBy: who, Approved: &r.Apply().Digest})
+		a.Opened = []Opened{{Gate: a.Policy.Env.Gate, Digest: r.Apply().Digest}}
+		a.Approval = report.Approval{Status: report.Approved, ApprovedBy: who, Approved: &r.Apply().Digest}
 	}
 	if a.Release != nil {
 		return a.holdForRounds()

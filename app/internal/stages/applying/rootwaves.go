@@ -60,7 +60,7 @@ func (a *Apply) finishedWave(wave int) *report.Wave {
 }
 
 // partThatFinished returns the newest partial apply of some components. It is nil if another apply has one of their roots.
-func (a *attempt) partThatFinished(snap *ledger.Snapshot, components []string) (*record.Apply, error) {
+func (a *Apply) partThatFinished(snap *ledger.Snapshot, components []string) (*record.Apply, error) {
 	var members []string
 	for _, name := range components {
 		for _, step := range stepref.Members(cmp.Or(a.components[name], &project.Component{})) {
@@ -122,7 +122,7 @@ func (a *Apply) waveRowByRoot(wave int, components []string) report.Wave {
 	if wave == 1 {
 		p = &a.Pass
 	}
-	if p == nil || p.Asked != nil {
+	if p == nil || a.gateState(p) != "" {
 		return row
 	}
 	row.ApprovedBy = nil

@@ -226,7 +226,7 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 // coveredPass returns a pass that earlier approvals cover.
 func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, opened []Opened) (*Pass, error) {
 	covered.Members = slices.DeleteFunc(slices.Clone(covered.Members), func(v cover.Verdict) bool { return set.Members[v.Member] == nil })
-	p := &Pass{Set: set, Gates: opened, Covering: ex.apply.rely(covered)}
+	p := &Pass{Set: set, Opened: opened, Covering: ex.apply.rely(covered)}
 	var err error
 	p.State, err = ex.apply.newState(set, set.Document.Digest)
 	p.State.Via = ex.apply.State.Via
@@ -242,7 +242,8 @@ func (ex *execution) startRound(ctx context.Context, set *planning.PlanSet, at O
 	if err != nil {
 		return nil, err
 	}
-	a.reportGate(a.gateOf(applygates.Round, p))
+	asked, _ := a.gateOf(p)
+	a.reportGate(asked)
 	if !open {
 		return nil, nil
 	}

@@ -30,7 +30,7 @@ func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 		if err := storeMark(ctx, in, rn.mark); err != nil {
 			return err
 		}
-		if rn.apply.ended() {
+		if rn.apply.endedEarly {
 			return rn.recordStops(ctx)
 		}
 		return rn.do(ctx, rn.execute, rn.record)
@@ -49,7 +49,7 @@ type runner struct {
 	mark *record.Mark
 	// From findTarget.
 	target Target
-	apply  *attempt
+	apply  *Apply
 	// From plan. withdraw takes back the announcement of a retry.
 	session  *planning.Session
 	withdraw func()
@@ -63,7 +63,7 @@ type runner struct {
 // do runs steps in order, until one fails or ends the apply.
 func (rn *runner) do(ctx context.Context, steps ...func(context.Context) error) error {
 	for _, step := range steps {
-		if err := step(ctx); err != nil || rn.apply != nil && rn.apply.ended() {
+		if err := step(ctx); err != nil || rn.apply != nil && rn.apply.endedEarly {
 			return err
 		}
 	}
@@ -79,11 +79,12 @@ func (rn *runner) discard(cause error) error {
 	return cause
 }
 
+// result returns the apply with an up-to-date report, or nil if there is none to show.
 func (rn *runner) result() *Apply {
-	if rn.apply == nil {
-		return nil
+	if rn.apply != nil {
+		writeReport(rn.apply)
 	}
-	return rn.apply.Apply
+	return rn.apply
 }
 
 func (rn *runner) asker() asker { return asker{rn.Stage, rn.in.Site, rn.apply} }
@@ -137,18 +138,19 @@ func (rn *runner) findTarget(ctx context.Context) error {
 }
 
 // newAttempt returns an unplanned apply of the target.
-func (rn *runner) newAttempt(op string) (*attempt, error) {
+func (rn *runner) newAttempt(op string) (*Apply, error) {
 	t := &rn.target
-	a := &attempt{commit: t.Commit, base: t.base, Apply: &Apply{
+	a := &Apply{
+		Version: Version, Commit: t.Commit, Base: t.base, Approval: report.Approval{Status: report.Pending},
 		Branch: rn.in.Branch, Member: rn.in.Member, Dir: rn.in.Dir, OnlyWave: rn.in.Wave,
 		Policy: t.Policy, Prefix: t.Prefix, Follows: t.follows(), Correction: t.correction,
 		Op: op, Token: rn.NewID(), Round: 1,
-	}}
-	return a, a.startReport()
+	}
+	return a, startReport(a)
 }
 
 // admit checks that an apply may run now, and gives it what earlier attempts have left on the ledger.
-func (rn *runner) admit(ctx context.Context, a *attempt) error {
+func (rn *runner) admit(ctx context.Context, a *Apply) error {
 	t := &rn.target
 	if err := rn.in.waveRecord(); err != nil && !a.byRoot() { // by root, the ledger has the earlier waves
 		return err

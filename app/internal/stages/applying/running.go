@@ -11,7 +11,7 @@ import (
 )
 
 // trackSteps records the steps that the apply may start on this machine.
-func (a *attempt) trackSteps(env *rootstate.Env) {
+func (a *Apply) trackSteps(env *rootstate.Env) {
 	tracked, plans := a.tracked(), a.facts().Plans
 	for _, m := range a.Passes().Members() {
 		p, open := plans[m.Member], !m.Status.Final() || m.Status == run.Held
@@ -19,7 +19,7 @@ func (a *attempt) trackSteps(env *rootstate.Env) {
 			continue
 		}
 		step := record.Running{
-			Member: m.Member, Token: a.Token, Commit: a.commit, Machine: a.machine.ID, Host: a.machine.Host, Source: p.Source, Locks: p.Locks,
+			Member: m.Member, Token: a.Token, Commit: a.Commit, Machine: a.machine.ID, Host: a.machine.Host, Source: p.Source, Locks: p.Locks,
 			Repeatable: !p.Once, Group: m.Group != "",
 		}
 		if i := slices.IndexFunc(a.identities, func(root rootstate.Identity) bool { return root.Name == m.Member }); i >= 0 {
@@ -31,10 +31,10 @@ func (a *attempt) trackSteps(env *rootstate.Env) {
 }
 
 // untrackSteps records that the apply runs no step on this machine.
-func (a *attempt) untrackSteps(env *rootstate.Env) { env.Track(a.tracked()) }
+func (a *Apply) untrackSteps(env *rootstate.Env) { env.Track(a.tracked()) }
 
 // tracked lists the members whose steps stay on the ledger although the apply does not run them.
-func (a *attempt) tracked() rootstate.Tracked {
+func (a *Apply) tracked() rootstate.Tracked {
 	t := rootstate.Tracked{Token: a.Token, Machine: a.machine.ID}
 	for _, m := range a.Passes().Members() {
 		if m.Status == run.Unknown {
@@ -48,7 +48,7 @@ func (a *attempt) tracked() rootstate.Tracked {
 
 // releaseLost notes whether a person has started the apply. If so, it releases the roots that stopped the
 // last apply of the commit. It is what `chant apply` does where nobody can comment.
-func (a *attempt) releaseLost(ctx context.Context, in ApplyInput, t *Target, now time.Time) error {
+func (a *Apply) releaseLost(ctx context.Context, in ApplyInput, t *Target, now time.Time) error {
 	a.beside = in.overlap.tokens()
 	if in.Unattended || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
 		return nil

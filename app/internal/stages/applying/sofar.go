@@ -32,7 +32,7 @@ func unrecordedStops(env rootstate.Env, a *Apply) rootstate.Stops {
 	if !Admits(a) || !env.CanHandOver(a.Token) {
 		return nil
 	}
-	own := env.Own(restore(a).facts(), a.Token)
+	own := env.Own(a.facts(), a.Token)
 	stops := StopsSoFar(a)
 	maps.DeleteFunc(stops, func(root string, _ record.Stop) bool { return !own(root) || a.Stops[root].Cause != "" })
 	return stops

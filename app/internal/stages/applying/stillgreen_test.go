@@ -44,8 +44,8 @@ func TestFailedCheckOverridesGreenTag(t *testing.T) {
 			if err != nil || found.Commit != sha || (found.Refusal == "") != (want == "") || !strings.Contains(found.Refusal, want) {
 				t.Errorf("where it begins: %q, %v; want %q", found.Refusal, err, want)
 			}
-			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: restore(&Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}})}
-			ex.apply.commit = sha
+			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: &Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}}}
+			ex.apply.Commit = sha
 			if err := ex.readTip(t.Context(), nil); err != nil {
 				t.Fatal(err)
 			}

@@ -13,10 +13,10 @@ import (
 )
 
 // stopMembers decides which members may not start. If the apply is a whole, a stop ends it.
-func (a *attempt) stopMembers(now time.Time) {
-	a.decided = a.facts().Decide(a.covered, now)
+func (a *Apply) stopMembers(now time.Time) {
+	a.decided = a.facts().Decide(a.verdicts, now)
 	switch {
-	case a.ended():
+	case a.endedEarly:
 	case a.byRoot():
 		a.Stops = a.decided
 	case len(a.decided) > 0:
@@ -27,7 +27,7 @@ func (a *attempt) stopMembers(now time.Time) {
 }
 
 // holdStopped takes the stopped members out of the run.
-func (a *attempt) holdStopped() error {
+func (a *Apply) holdStopped() error {
 	for _, name := range a.State.Order {
 		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
 			if err := a.State.HoldBack(name, nil); err != nil {
@@ -40,7 +40,7 @@ func (a *attempt) holdStopped() error {
 }
 
 // failStopped fails the held members that have failed before or are cancelled, which blocks their dependents.
-func (a *attempt) failStopped() {
+func (a *Apply) failStopped() {
 	facts := a.facts()
 	for _, name := range a.State.Order {
 		stop := a.Stops[name]

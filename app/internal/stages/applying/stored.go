@@ -2,89 +2,146 @@ package applying
 
 import (
 	"cmp"
-	"slices"
+	"encoding/json"
+	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/applygates"
-	"github.com/chant-bot/chant/engine/cover"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// restore returns a stored apply with its facts. The released format has some of them only in the report.
-func restore(stored *Apply) *attempt {
-	r := &stored.Report
-	a := &attempt{Apply: stored, commit: r.Head, base: r.Base, approvedBy: r.Approval.ApprovedBy, mergeApprovers: map[string][]string{}}
-	green := cmp.Or(r.Green, &report.Green{})
-	for _, row := range green.Merges {
-		a.merges = append(a.merges, row.Commit)
-		if row.Approved != nil {
-			a.mergeApprovers[row.Commit] = row.ApprovedBy
-		}
+// Version is that of the format in which this program stores an [Apply].
+const Version = 1
+
+// UnmarshalJSON reads a stored apply, and converts one that an earlier program stored.
+func (a *Apply) UnmarshalJSON(data []byte) error {
+	type fields Apply // without this method
+	stored := struct {
+		*fields
+		version0
+		Later []*version0Pass `json:"later"`
+	}{fields: (*fields)(a)}
+	if err := json.Unmarshal(data, &stored); err != nil {
+		return err
 	}
-	for _, row := range green.Cover {
-		v := cover.Verdict{Member: row.Member, Status: cover.Status(row.Status), Code: row.Code}
-		if by := row.By; by != nil {
-			v.By = &cover.Merge{PR: by.PR, Digest: by.Digest, Op: by.Op, AtGate: by.Op != ""}
-		}
-		a.covered.Members = append(a.covered.Members, v)
+	if a.Version > Version {
+		return fmt.Errorf("the apply is stored in format %d, and this program reads only up to %d; upgrade chant", a.Version, Version)
 	}
-	return a
+	a.Later = nil
+	for _, p := range stored.Later {
+		a.Later = append(a.Later, &p.Pass)
+	}
+	if a.Version == 0 {
+		upgrade(a, stored.version0, stored.Later)
+	}
+	return nil
 }
 
-// StoredScope returns what the gates of a stored apply are about.
-func StoredScope(a *Apply) applygates.Scope { return restore(a).scope() }
+// version0 has the fields that only applies without a version have. Only servers store applies, so none is a release.
+type version0 struct {
+	version0Answer                 // of the main gate
+	ComponentGates []*version0Pass `json:"componentGates"`
+	RootGates      []*version0Pass `json:"rootGates"`
+}
 
-// RangeOf returns the commits that an apply includes, and how far each member had got before it.
-func RangeOf(a *Apply) rootstate.Range { return restore(a).span().Range }
+// version0Answer says why a gate is closed.
+type version0Answer struct {
+	Code    gate.Code   `json:"reasonCode"`
+	Closed  string      `json:"closed"`
+	Missing []gate.Need `json:"missing"`
+}
 
-// refusedAt returns the main gate if it has refused the apply.
-func refusedAt(a *Apply) []GatedPlan {
+// version0Pass is a pass that holds its own gate.
+type version0Pass struct {
+	Pass
+	version0Answer
+	Asked      *Opened  `json:"asked"`
+	Component  string   `json:"component"`
+	Unenforced []string `json:"unenforced"`
+}
+
+// upgrade converts an apply without a version. That format has a field for each kind of gate, and has some facts
+// only in the report.
+func upgrade(a *Apply, old version0, later []*version0Pass) {
+	a.Version = Version
+	if old.Code != "" || old.Closed != "" || len(old.Missing) > 0 {
+		main := closedMainGate(a)
+		main.Code = old.Code
+		main.Reason = old.Closed
+		main.Missing = old.Missing
+		a.Gates = a.Gates.with(main)
+	}
+	for i, p := range later {
+		if p.Asked == nil {
+			continue
+		}
+		g := AskedGate{Gate: p.gate(a, applygates.Round), Later: i + 1}
+		if p.Wave > 0 {
+			g.Kind = applygates.Wave
+		}
+		a.Gates = a.Gates.with(g)
+	}
+	for _, p := range old.ComponentGates {
+		a.Gates = a.Gates.with(AskedGate{Gate: p.gate(a, applygates.Component), Part: &Pass{Set: p.Set}})
+	}
+	for _, p := range old.RootGates {
+		a.Gates = a.Gates.with(AskedGate{Gate: p.gate(a, applygates.Root), Part: &Pass{Set: p.Set}})
+	}
+	takeFromReport(a)
+}
+
+func (p *version0Pass) gate(a *Apply, kind applygates.Kind) applygates.Gate {
+	g := applygates.Gate{
+		Kind: kind, Op: a.opOf(*p.Asked), Name: p.Asked.Gate, Base: p.Asked.Base, Number: cmp.Or(p.Round, p.Wave), Component: p.Component,
+		Digest: p.Asked.Digest, State: applygates.Closed, Code: p.Code, Reason: p.Closed, Missing: p.Missing, Unenforced: p.Unenforced,
+	}
+	if len(p.Opened) > 0 {
+		g.State = applygates.Open
+		g.Approval = applygates.Approval{Digest: p.Opened[0].Digest, Sources: p.Opened[0].Sources, By: p.ApprovedBy}
+	}
+	return g
+}
+
+func closedMainGate(a *Apply) AskedGate {
+	return AskedGate{Gate: applygates.Gate{Kind: applygates.Main, Op: a.Op, Name: a.Policy.Env.Gate, Digest: a.Report.Digest, State: applygates.Closed}}
+}
+
+// ShownWith returns a copy of an apply that agrees with another report, such as the part that concerns one pull
+// request. The copy is only for display, and must not be resumed.
+func (a *Apply) ShownWith(r report.Report) *Apply {
+	shown := *a
+	shown.Report = r
+	takeFromReport(&shown)
+	return &shown
+}
+
+// takeFromReport is the inverse of writeReport.
+func takeFromReport(a *Apply) {
 	r := &a.Report
-	if r.Status != report.Refused || r.Refusal == report.NotGreen || a.Set == nil || r.Digest.IsZero() {
-		return nil
-	}
-	main := applygates.Gate{
-		Kind: applygates.Main, Op: a.Op, Name: a.Policy.Env.Gate, Digest: r.Digest,
-		State: applygates.Closed, Code: a.Code, Reason: cmp.Or(a.Closed, r.Message), Missing: a.Missing,
-	}
-	return []GatedPlan{{Gate: main, Plan: a.Set, Pass: &a.Pass}}
-}
+	a.Commit = r.Head
+	a.Base = r.Base
+	a.Status = r.Status
+	a.Refusal = r.Refusal
+	a.Message = r.Message
+	a.Approval = r.Approval
+	a.Resumed = r.Resumed
+	a.Rounds = r.Rounds
+	a.Waves = r.Waves
+	green := cmp.Or(r.Green, &report.Green{})
+	a.Included = green.Merges
+	a.Cover = green.Cover
 
-func offered(a *Apply) (all []GatedPlan) {
-	for _, h := range cmp.Or(a.Report.Green, &report.Green{}).Hotfixes {
-		hotfix := applygates.Gate{Kind: applygates.Hotfix, Op: h.Op, Name: h.Gate, Component: h.Component, Digest: h.Digest, State: applygates.Offered}
-		all = append(all, GatedPlan{Gate: hotfix})
-	}
-	return all
-}
-
-// Relinked reports whether a merge record has been written or completed since the apply read it: a
-// direct push has got its pull request, a provisional record is final, its base is corrected, or a late approval counts.
-func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
-	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
-		then := a.mergeAt(row.Commit)
-		now, err := repository.ReadMerge(snap, a.Prefix, a.Report.Env, row.Commit)
-		if err != nil || now != nil && (then == nil || then.Direct() && !now.Direct() || then.Provisional && !now.Provisional || then.Base != now.Base || now.Approved != nil && (then.Approved == nil || then.Timestamp < now.Timestamp)) {
-			return err == nil, err
+	if r.Status == report.Refused && r.Refusal != report.NotGreen {
+		main := a.Gates.Main()
+		if !isClosed(main) {
+			main = closedMainGate(a)
 		}
+		main.Digest = r.Digest
+		a.Gates = a.Gates.replacing(main)
 	}
-	return false, nil
+	a.Gates = a.Gates.Without(func(g AskedGate) bool { return g.Kind == applygates.Hotfix })
+	for _, h := range green.Hotfixes {
+		offered := applygates.Gate{Kind: applygates.Hotfix, Op: h.Op, Name: h.Gate, Component: h.Component, Digest: h.Digest, State: applygates.Offered}
+		a.Gates = a.Gates.with(AskedGate{Gate: offered, Sources: h.Sources, Signed: h.Sign})
+	}
 }
-
-// OpenCorrection reports whether a is a correction that has not succeeded. a may be nil.
-func OpenCorrection(a *Apply) bool {
-	return a != nil && a.Correction != nil && a.Report.Status != report.Applied && a.Report.Status != report.Nothing
-}
-
-// WaveEnded reports whether OnlyWave has finished and later waves remain.
-func (a *Apply) WaveEnded() bool {
-	left := func(w report.Wave) bool { return w.Wave > a.OnlyWave && w.Status == report.WaveNotStarted }
-	waits := func(w report.Wave) bool { return w.Wave <= a.OnlyWave && w.Status != report.WaveApplied }
-	return a.OnlyWave > 0 && a.Report.Status == report.Waiting && a.Passes().Halted() == "" &&
-		slices.ContainsFunc(a.Report.Waves, left) && !slices.ContainsFunc(a.Report.Waves, waits)
-}
-
-// WaveSkipped reports whether OnlyWave did not start because an earlier wave waits or finished the commit.
-func WaveSkipped(a *Apply) bool { return a.skippedWave(a.Report.Status) }

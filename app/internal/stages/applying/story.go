@@ -1,11 +1,11 @@
 package applying
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
@@ -93,18 +93,20 @@ func Untouched(a *Apply, commit string) bool {
 
 // AsTold returns a copy of an apply, for display, that has a story's report and only the gates of roots that it offers.
 func AsTold(a *Apply, s story.Story) *Apply {
-	told := *a
-	told.Report = s.Report
-	told.RootGates = slices.DeleteFunc(slices.Clone(a.RootGates), func(p *Pass) bool {
-		return !slices.ContainsFunc(s.Report.Rounds, func(r report.Round) bool { return r.Gate == p.Asked.Gate })
+	told := a.ShownWith(s.Report)
+	told.Gates = told.Gates.Without(func(g AskedGate) bool {
+		isOffered := slices.ContainsFunc(s.Report.Rounds, func(r report.Round) bool { return r.Gate == g.Name })
+		return g.Kind == applygates.Root && !isOffered
 	})
-	if s.Finished || s.Report.Status != a.Report.Status { // these are about other roots
-		told.Open, told.Cancelled, told.Waits = nil, "", ""
+	if s.Finished || s.Report.Status != a.Status { // these are about other roots
+		told.Open = nil
+		told.Cancelled = ""
+		told.Waits = ""
 	}
 	if s.Finished {
 		told.Stops = nil
 	}
-	return &told
+	return told
 }
 
 // AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
@@ -117,7 +119,7 @@ func AppliedEarlier(a *Apply, commit string) bool {
 // Pulls returns the pull requests that an apply's result is about, and apart from them those that it
 // has applied in full although other roots are stopped.
 func Pulls(a *Apply) (pulls, applied []int) {
-	for _, m := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
+	for _, m := range a.Included {
 		switch {
 		case m.PR == nil || AppliedEarlier(a, m.Commit):
 		case a.Pending != nil && !slices.Contains(a.Pending, m.Commit):

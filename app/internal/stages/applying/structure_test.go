@@ -45,13 +45,13 @@ func TestNoDecisionReadsTheReport(t *testing.T) {
 	t.Parallel()
 	allowed := []string{
 		"report.go", "reportend.go", "reportgates.go", "reportstops.go", // write it
-		"lapsed.go", "notes.go", "offers.go", "promoteresult.go", "resumerecord.go", "story.go", "total.go", // make other output from it
-		"earlier.go", "stored.go", // read a stored run
+		"lapsed.go", "notes.go", "promoteresult.go", "story.go", "total.go", // make other output from it
+		"stored.go", // converts the format without a version
 	}
 	eachSelector(t, func(at token.Position, of, name string) {
 		isType := of == "cover" || of == "report"
 		if name == "Report" && !isType && !slices.Contains(allowed, at.Filename) {
-			t.Errorf("%s reads the report: add the fact to attempt, and to restore if a resumed run needs it", at)
+			t.Errorf("%s reads the report: add the fact to Apply, and copy it in writeReport", at)
 		}
 	})
 }

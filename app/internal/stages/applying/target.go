@@ -232,8 +232,7 @@ func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.
 
 // PolicyNow returns the policy for an approval given now, which may differ from the one that the
 // apply started with.
-func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stored *Apply) (guards.Policy, error) {
-	a := restore(stored)
+func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (guards.Policy, error) {
 	tip, err := site.TipOf(ctx, a.Branch)
 	if err != nil {
 		return guards.Policy{}, err
@@ -243,7 +242,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stor
 	if err := errors.Join(declarationErr, snapErr); err != nil {
 		return guards.Policy{}, err
 	}
-	t := Target{base: a.base}
+	t := Target{base: a.Base}
 	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
 	t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env)
 	if err == nil {
@@ -255,7 +254,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stor
 	if err != nil {
 		return guards.Policy{}, err
 	}
-	p, _, err := guards.WithContents(ctx, site, t.Policy, a.commit)
+	p, _, err := guards.WithContents(ctx, site, t.Policy, a.Commit)
 	if rootstate.Unapproved(a.States) != nil {
 		p.Env.ByRoot = false
 	}

@@ -37,7 +37,7 @@ func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 	if err != nil || ex.tip.commit == commit {
 		return err
 	}
-	own := cmp.Or(a.Policy.Env.DeclaredAt, a.commit)
+	own := cmp.Or(a.Policy.Env.DeclaredAt, a.Commit)
 	tip := branchTip{commit: commit}
 	for _, sha := range append(repository.SHAs(repository.Between(ex.line, ex.line[0].SHA, own)), own) {
 		tip.declaration, err = site.Declaration(ctx, sha)
@@ -119,10 +119,9 @@ func (ex *execution) checkComponentGatesBy(ctx context.Context, k asker, snap *l
 	return "", nil
 }
 
-// withRulesOf returns a copy of the apply, for reading, in which the approval rules of a declaration hold too.
-func (a *attempt) withRulesOf(d *project.Declaration) *attempt {
+// withRulesOf returns a read-only copy of the apply that also has to meet the approval rules of a declaration.
+func (a *Apply) withRulesOf(d *project.Declaration) *Apply {
 	both := *a
-	both.Apply = new(*a.Apply)
 	both.Policy = guards.Beside(a.Policy, d)
 	if a.Release != nil {
 		both.Release = new(*a.Release)

@@ -62,7 +62,7 @@ func sumOf(earlier, later []changeset.Entry) (sum []changeset.Entry) {
 // appliedPlans lists what this run applied or tried to, each member from the pass that started it.
 func (a *Apply) appliedPlans() []AppliedPlan {
 	var out []AppliedPlan
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+	for _, p := range a.AllPasses() {
 		if p.Set == nil || p.Set.Document == nil {
 			continue
 		}
@@ -74,7 +74,7 @@ func (a *Apply) appliedPlans() []AppliedPlan {
 			}
 			entries := slices.DeleteFunc(p.Set.Document.EntriesOf(name), func(e changeset.Entry) bool { return !changes.Changing(e) })
 			if m.Status != run.Applied {
-				part := AppliedPlan{Member: name, Tried: []changeset.Entry{}, Cover: memberCover(a.Report.Green, name)}
+				part := AppliedPlan{Member: name, Tried: []changeset.Entry{}, Cover: memberCover(a.Cover, name)}
 				results := executor.ResultsOf(m)
 				for _, e := range entries {
 					part.add(e, results.Of(e))
@@ -84,19 +84,16 @@ func (a *Apply) appliedPlans() []AppliedPlan {
 				}
 				continue
 			}
-			out = append(out, AppliedPlan{Member: name, Entries: entries, Details: details[name], Cover: memberCover(a.Report.Green, name)})
+			out = append(out, AppliedPlan{Member: name, Entries: entries, Details: details[name], Cover: memberCover(a.Cover, name)})
 		}
 	}
 	return out
 }
 
-func memberCover(g *report.Green, member string) *report.Cover {
-	if g == nil {
-		return nil
-	}
-	for i := range g.Cover {
-		if g.Cover[i].Member == member {
-			return &g.Cover[i]
+func memberCover(rows []report.Cover, member string) *report.Cover {
+	for i := range rows {
+		if rows[i].Member == member {
+			return &rows[i]
 		}
 	}
 	return nil
@@ -191,7 +188,7 @@ func withoutChanges(entries, others []changeset.Entry) []changeset.Entry {
 func (p AppliedPlan) addTo(r *report.Report) {
 	r.ChangeSet.Entries = append(r.ChangeSet.Entries, p.Entries...)
 	r.Details[p.Member] = p.Details
-	if c := memberCover(r.Green, p.Member); c != nil && p.Cover != nil && c.Status == report.NothingDue {
+	if c := memberCover(cmp.Or(r.Green, &report.Green{}).Cover, p.Member); c != nil && p.Cover != nil && c.Status == report.NothingDue {
 		*c = *p.Cover
 	}
 	same := func(m report.Member) bool { return m.Member == p.Member }

@@ -32,13 +32,14 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 		}
 		why.Reason += a.moveOrRename(v.Member)
 		covered.Members[i].Reason = why.Reason
-		a.reportUncovered(i, why.Reason, links.To(ctx, why))
+		a.Cover[i].Reason = why.Reason
+		a.Cover[i].Diff = links.To(ctx, why)
 	}
 	return nil
 }
 
 // moveOrRename continues the reason of a member whose state has moved or whose name has changed, or returns "".
-func (a *attempt) moveOrRename(member string) string {
+func (a *Apply) moveOrRename(member string) string {
 	if a.Set.Members[member].Inherited {
 		return "; its state moves here from another environment, and only an approval after the merge covers that"
 	}
@@ -53,7 +54,7 @@ func (a *attempt) moveOrRename(member string) string {
 	return renamed
 }
 
-func (a *attempt) isApprovedAs(name string) bool {
+func (a *Apply) isApprovedAs(name string) bool {
 	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
 		_, uncovered := m.Uncovered[name]
 		return !uncovered && m.Sources[name] != ""
@@ -61,14 +62,14 @@ func (a *attempt) isApprovedAs(name string) bool {
 }
 
 // hadApprovalAs reports whether the approval of one of the merges was compared with a member's plan under a name.
-func (a *attempt) hadApprovalAs(name string) bool {
+func (a *Apply) hadApprovalAs(name string) bool {
 	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
 		_, uncovered := m.Uncovered[name]
 		return uncovered || m.Sources[name] != ""
 	})
 }
 
-func (a *attempt) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
+func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
 	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
 		return record.Uncovered{Reason: v.Reason}, nil
 	}
@@ -90,12 +91,12 @@ func (a *attempt) whyUncovered(ctx context.Context, revs *planning.Revisions, v 
 			}
 			break
 		}
-		now, err := revs.At(ctx, a.commit)
+		now, err := revs.At(ctx, a.Commit)
 		if err != nil {
 			return record.Uncovered{}, err
 		}
-		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.commit)
-		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.commit)), err
+		files, err := revs.Changed(ctx, now, v.Member, m.Commit, a.Commit)
+		return recording.WithCause(v.Reason, recording.ChangedFiles(files, "after the merge of "+m.Op, m.Commit, a.Commit)), err
 	}
 	return recording.WithCause(v.Reason, record.Uncovered{}), nil
 }

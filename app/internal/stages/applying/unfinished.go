@@ -29,7 +29,7 @@ func (a *Apply) unfinishedMembers() (names []string) {
 }
 
 // attempted reports whether an apply of this commit has started before, and did not finish.
-func (a *attempt) attempted() bool { return a.Unfinished != nil && a.Unfinished.Commit == a.commit }
+func (a *Apply) attempted() bool { return a.Unfinished != nil && a.Unfinished.Commit == a.Commit }
 
 // earlierApprovers returns the approvers of what unfinished attempts applied.
 func (a *Apply) earlierApprovers() []string {
@@ -40,8 +40,8 @@ func (a *Apply) earlierApprovers() []string {
 }
 
 // usedApprovers returns the approvers of the members that have started.
-func (a *attempt) usedApprovers() (names []string) {
-	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+func (a *Apply) usedApprovers() (names []string) {
+	for _, p := range a.AllPasses() {
 		for _, member := range p.State.Order {
 			if m := p.State.Members[member]; m.Started == 0 || m.Status == run.NoChanges {
 				continue
@@ -53,9 +53,9 @@ func (a *attempt) usedApprovers() (names []string) {
 }
 
 // approversOf returns who approved a member, apart from the approvals of some merge commits.
-func (a *attempt) approversOf(p *Pass, member string, except ...string) (names []string) {
+func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []string) {
 	if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
-		names = lists.Union(names, a.approvedBy)
+		names = lists.Union(names, a.Approval.ApprovedBy)
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
 		if slices.Contains(p.Covering[key], member) && !slices.Contains(except, key) {
@@ -66,8 +66,8 @@ func (a *attempt) approversOf(p *Pass, member string, except ...string) (names [
 }
 
 // approvers returns everyone whose approval the apply used, at any gate.
-func (a *attempt) approvers() []string {
-	names := lists.Union(nil, slices.Concat(a.approvedBy, a.usedApprovers(), a.earlierApprovers()))
+func (a *Apply) approvers() []string {
+	names := lists.Union(nil, slices.Concat(a.Approval.ApprovedBy, a.usedApprovers(), a.earlierApprovers()))
 	for _, g := range slices.Concat(a.inherited(), a.opened()) {
 		names = lists.Union(names, g.Approval.By)
 	}

@@ -168,8 +168,8 @@ func (rn *runner) askAgain(ctx context.Context) (asked bool, err error) {
 // mainGates are the green gates that the main pass applied under, in this apply or
 // before.
 func (a *Apply) mainGates() []Opened {
-	if len(a.Gates) > 0 {
-		return a.Gates
+	if len(a.Opened) > 0 {
+		return a.Opened
 	}
 	return a.Before.Gates
 }

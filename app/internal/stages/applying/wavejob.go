@@ -35,7 +35,7 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 	if waits, err := a.wavesBefore(r); err != nil {
 		return err
 	} else if waits > 0 {
-		a.Report.Waves = r.Waves
+		a.Waves = r.Waves
 		a.endAs(report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave))
 		return nil
 	}
@@ -59,9 +59,9 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 	}
 	a.allow(r.Apply().Via, a.Covering)
 	if a.State.Via == record.ViaGate {
-		a.setApproval(report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest})
+		a.Approval = report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest}
 	}
-	a.Report.Resumed = &report.Resumed{Applied: r.Completed}
+	a.Resumed = &report.Resumed{Applied: r.Completed}
 	return a.finishEarlierWaves(r)
 }
 
@@ -84,7 +84,7 @@ func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
 func (a *Apply) followWaves(r resume.Record) {
 	a.Before.Waves = r.Waves
 	if r.Apply().Via == record.ViaGate {
-		a.Gates = []Opened{{Gate: r.Apply().Gate, Digest: r.Apply().Digest}}
+		a.Opened = []Opened{{Gate: r.Apply().Gate, Digest: r.Apply().Digest}}
 		return
 	}
 	a.Covering = map[string][]string{}
@@ -98,7 +98,7 @@ func (a *Apply) followWaves(r resume.Record) {
 }
 
 // finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
-func (a *attempt) finishEarlierWaves(r resume.Record) error {
+func (a *Apply) finishEarlierWaves(r resume.Record) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
 	}
@@ -126,7 +126,7 @@ func (a *attempt) finishEarlierWaves(r resume.Record) error {
 }
 
 // atGateBefore reports whether a member stopped at a component gate in an earlier wave.
-func (a *attempt) atGateBefore(r resume.Record, member string) bool {
+func (a *Apply) atGateBefore(r resume.Record, member string) bool {
 	m := a.Set.Members[member]
 	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
 }
@@ -134,9 +134,4 @@ func (a *attempt) atGateBefore(r resume.Record, member string) bool {
 // PastLastWave reports whether OnlyWave is beyond the last wave. Wave 1 never is, because it reports an empty plan.
 func (a *Apply) PastLastWave() bool {
 	return a.Set != nil && a.OnlyWave > max(1, len(a.Set.Selection.Waves))
-}
-
-// skippedWave reports whether an apply that ended with a status did not start OnlyWave.
-func (a *Apply) skippedWave(status report.Status) bool {
-	return a.OnlyWave > 1 && len(a.State.Members) == 0 && (status == report.Waiting || status == report.Nothing)
 }

@@ -15,11 +15,11 @@ import (
 
 // findReverted finds the members with a change that is undone on a branch. A person chooses the commit
 // of a release, so there only the reverts since its start count.
-func (a *attempt) findReverted(ctx context.Context, session *planning.Session, line []git.Commit) (err error) {
+func (a *Apply) findReverted(ctx context.Context, session *planning.Session, line []git.Commit) (err error) {
 	if a.Correction != nil || a.revertedAt == line[0].SHA {
 		return nil
 	}
-	later := history.Later{Clone: session.Input().Site.Clone, Project: planning.Declared{Session: session}, Range: a.span().Range, Line: line, Since: a.commit}
+	later := history.Later{Clone: session.Input().Site.Clone, Project: planning.Declared{Session: session}, Range: a.span().Range, Line: line, Since: a.Commit}
 	later.Env = a.Policy.Env.Name
 	if a.Release != nil {
 		later.Since = a.Policy.Env.DeclaredAt
