@@ -6,17 +6,49 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
+	"github.com/chant-bot/chant/engine/run"
 )
 
-func (a *Apply) byRoot() bool { return applygates.Scope{Env: a.Policy.Env, Path: a.path()}.ByRoot() }
+// byRoot is the strategy in which a root that may not start stops only its dependents.
+type byRoot struct{}
+
+// checkInput needs no resume record for a later wave, because the ledger has the earlier ones.
+func (byRoot) checkInput(ApplyInput) error { return nil }
+
+func (byRoot) afterPlan(*Apply) {}
+
+// isRetry is false for a run that follows a new approval, and for one that follows a request, because the request
+// has already ended the holds that it was for.
+func (byRoot) isRetry(a *Apply, in ApplyInput, snap *ledger.Snapshot, env rootstate.Env, news rootstate.News) (bool, error) {
+	repeated := news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
+	if !repeated || !in.Job {
+		return repeated, nil
+	}
+	mark, err := repository.ReadMark(snap, a.Prefix, env.Name)
+	return !env.Due(news, mark).Requested, err
+}
+
+func (byRoot) authorise(ctx context.Context, rn *runner) error {
+	if err := rn.recallWaves(ctx); err != nil {
+		return err
+	}
+	return rn.decideRoots(ctx)
+}
 
 // decideRoots authorises the members that are covered, and stops each other one with its dependents.
 func (rn *runner) decideRoots(ctx context.Context) (err error) {
@@ -156,4 +188,105 @@ func coverByGate(covered cover.Report, waiting []string, commit string, g GatedP
 		}
 	}
 	return found
+}
+
+func (byRoot) stop(a *Apply, stops rootstate.Stops) { a.Stops = stops }
+
+// needsApplyCredentials is false if every root is stopped. Such an apply only records why.
+func (byRoot) needsApplyCredentials(a *Apply) bool {
+	return len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)
+}
+
+func (byRoot) links(a *Apply, set *planning.PlanSet) map[string]run.Links {
+	if a.gated() {
+		return nil
+	}
+	links := make(map[string]run.Links, len(set.Members))
+	for _, id := range a.identities {
+		if set.Members[id.Name] != nil {
+			links[id.Name] = run.Links{Upstream: lists.Among(a.Upstream[id.Name], a.Members), State: id.State, Gated: len(a.trailingGates([]string{id.Component})) > 0}
+		}
+	}
+	return links
+}
+
+// withdrawn takes only the given steps out of the apply. In a group, the other roots wait for the withdrawn one.
+func (byRoot) withdrawn(ex *execution, holds record.Holds, tasks []*executor.Task) string {
+	a := ex.apply
+	var members []string
+	for _, t := range tasks {
+		members = append(members, t.Member())
+	}
+	stops := a.span().Withdrawn(members, holds, a.reverted)
+	if len(stops) == 0 {
+		return ""
+	}
+	first, why := firstStop(stops)
+	all := rootstate.Stops{}
+	for _, name := range members {
+		all[name] = record.Stop{Cause: record.Dependency, By: first}
+	}
+	maps.Copy(all, a.Stops)
+	maps.Copy(all, stops)
+	a.Stops = all
+	return why
+}
+
+// recordedPlan leaves out the roots whose plans seem to show a secret, so that the others can be audited. Only an
+// approval at a gate covers such a root, and the record names that gate.
+func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
+	var refused []string
+	var gated []*planning.PlanSet
+	for _, g := range a.Gates.OfKind(applygates.Root) {
+		gated = append(gated, g.Part.Set)
+	}
+	for _, g := range a.Earlier {
+		if project.IsHotfixGate(g.Gate) {
+			gated = append(gated, a.hotfixWith(g.Digest))
+		}
+	}
+	for _, set := range gated {
+		if set != nil && guards.Refused(snap, a.Prefix, set.Document, set.Shown().Hash()) {
+			refused = append(refused, applygates.MembersOf(set.Document)...)
+		}
+	}
+	if len(refused) == 0 && guards.Withheld(a.Set.Document) == "" {
+		return a.Set
+	}
+	rest, err := a.Set.Only(slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool {
+		own, err := a.Set.Only(a.Set.WithGroups([]string{name}))
+		return err != nil || slices.Contains(refused, name) || guards.Withheld(own.Document) != ""
+	}))
+	if err != nil || len(rest.Members) == 0 {
+		return a.Set // which is not stored
+	}
+	return rest
+}
+
+// partFiles returns nothing if the record would repeat the previous one.
+func (byRoot) partFiles(a *Apply, snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
+	part := a.applyRecord(snap, record.ViaNothing, timestamp)
+	if len(a.usedApprovers()) > 0 {
+		part = a.applyRecord(snap, a.State.Via, timestamp)
+	}
+	a.Pending = a.span().Carried(behind...)
+	part.Members = finished
+	part.Behind = behind
+	part.Pending = a.Pending
+	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
+	if err != nil || repeatsLast(part, parts) {
+		return nil, err
+	}
+	plan, err := a.planFiles(snap, part.Via)
+	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
+}
+
+// repeatsLast reports whether a partial apply has got no further than the last recorded one.
+func repeatsLast(part record.Apply, recorded []record.Apply) bool {
+	if len(recorded) == 0 {
+		return false
+	}
+	last := recorded[len(recorded)-1]
+	finishedOthers := len(part.Members) > 0 && !slices.Equal(last.Members, part.Members)
+	return !finishedOthers && slices.Equal(last.Behind, part.Behind)
 }

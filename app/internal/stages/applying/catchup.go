@@ -42,7 +42,7 @@ func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time
 	if _, done := a.Passes().Done(); !done {
 		state.Halt("superseded: the ledger has a later result than the database, so the rest is planned again")
 	}
-	if left := a.facts().Left(a.end(now)); a.byRoot() && len(left) > 0 {
+	if left := a.facts().Left(a.end(now)); a.ByRoot() && len(left) > 0 {
 		a.Pending = a.span().Carried(slices.Collect(maps.Keys(left))...)
 	}
 	a.conclude()

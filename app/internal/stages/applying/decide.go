@@ -31,86 +31,25 @@ func (rn *runner) decide(ctx context.Context) error {
 	return err
 }
 
-func (rn *runner) authorise(ctx context.Context) (err error) {
+// authorise asks the main gate after a rewrite of the branch, and otherwise leaves the decision to the strategy.
+func (rn *runner) authorise(ctx context.Context) error {
 	a := rn.apply
-	switch rewrite := rootstate.Unapproved(a.States); {
-	case rewrite != nil && a.Release == nil && len(a.Set.Members) > 0:
-		err = rn.approveRewrite(ctx, rewrite)
-	case a.byRoot():
-		if err := rn.recallWaves(ctx); err != nil {
-			return err
-		}
-		return rn.decideRoots(ctx)
-	default:
-		err = rn.approveWhole(ctx)
+	rewrite := rootstate.Unapproved(a.States)
+	needsRewriteApproval := rewrite != nil && a.Release == nil && len(a.Set.Members) > 0
+	if !needsRewriteApproval {
+		return a.strategy().authorise(ctx, rn)
 	}
-	if err == nil {
-		a.stopMembers(rn.Now())
+	if err := rn.approveRewrite(ctx, rewrite); err != nil {
+		return err
 	}
-	return err
+	a.stopMembers(rn.Now())
+	return nil
 }
 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.
 func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
 	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
-}
-
-// approveWhole authorises a whole plan by the merges' approvals or the green gate. An empty plan needs neither.
-func (rn *runner) approveWhole(ctx context.Context) error {
-	a := rn.apply
-	if a.OnlyWave > 1 {
-		return rn.resumeAtWave(ctx)
-	}
-	if asked, err := rn.askAgain(ctx); asked || err != nil {
-		return err
-	}
-	taken, unused, err := rn.tryResume(ctx)
-	if taken || err != nil {
-		return err
-	}
-	covered := a.cover(rn.approved, a.Set)
-	if a.byComponents() {
-		covered = a.allowed(a.Set)
-	}
-	if !a.gated() {
-		if err := a.heldByLedger(rn.snap, covered); err != nil {
-			return err
-		}
-		covered = uncoverMoved(covered, a.moved(nil))
-	}
-	a.setCover(covered)
-	a.noteVotes(covered)
-	if a.hasNothingLeft(covered, rn.Now()) {
-		return rn.nothingToApply(ctx)
-	}
-	state, err := a.newState(a.Set, a.digest())
-	if err != nil {
-		return err
-	}
-	if uncovered := a.withoutHoles(covered).Uncovered(); len(uncovered) > 0 {
-		inRound, err := rn.holdForLater(ctx, &state, uncovered)
-		switch {
-		case err != nil:
-			return err
-		case !inRound:
-			a.Warnings = append(a.Warnings, unused...)
-			if err := rn.explainUncovered(ctx, covered); err != nil {
-				return err
-			}
-			return rn.decideGate(ctx, covered)
-		}
-		a.Resumed = a.doneBefore()
-		unused = nil // only the round remains
-	}
-	a.Warnings = append(a.Warnings, unused...)
-	a.State = state
-	if a.byComponents() {
-		a.allow(record.ViaRelease, nil)
-		return nil
-	}
-	a.allow(record.ViaMerges, a.rely(covered))
-	return nil
 }
 
 // rely notes the approvals that cover members, and returns them as Pass.Covering.

@@ -47,23 +47,16 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 	return news.Resumes(t.Policy.Env.ByRoot), err
 }
 
-// readHolds notes what the apply has read, and ignores the holds of a commit that a person runs again.
-// By root, a run may also follow another member's approval, which retries nothing, or a request, which has
-// ended the holds that it was for.
+// readHolds notes the approvals and holds that the ledger has now. A user's retry ends some of the holds.
 func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
-	env, news, err := readNews(snap, t, a.Scope(), now)
-	a.Seen, a.Retry = news.Approvals, a.attempted()
-	if a.byRoot() {
-		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
-	}
-	if a.Retry && a.byRoot() && in.Job {
-		mark, markErr := repository.ReadMark(snap, t.Prefix, env.Name)
-		a.Retry, err = !env.Due(news, mark).Requested, errors.Join(err, markErr)
-	}
+	env, news, newsErr := readNews(snap, t, a.Scope(), now)
+	retry, retryErr := a.strategy().isRetry(a, in, snap, env, news)
+	a.Seen = news.Approvals
+	a.Retry = retry
 	env.Retry(rootstate.Scope{All: a.Retry, AskedAt: a.StartedAt})
 	env.Follow(a.identities)
 	a.Holds = env.Holds
-	return err
+	return errors.Join(newsErr, retryErr)
 }
 
 func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, rootstate.News, error) {

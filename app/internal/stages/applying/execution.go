@@ -49,7 +49,7 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 		ex.reader, err = session.Open(ctx, stage.ForPlan)
 	}
 	ex.session = ex.reader
-	if err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
+	if err == nil && a.strategy().needsApplyCredentials(a) {
 		ex.session, err = session.Open(ctx, stage.ForApply)
 	}
 	return ex, err
@@ -158,7 +158,7 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
 	env.Follow(a.identities)
 	step := rootstate.Step{
-		Path: a.path(), ByRoot: a.byRoot(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
+		Path: a.path(), ByRoot: a.ByRoot(), Roots: ex.unfinished(), Commit: a.State.Commit, Token: a.Token, Line: repository.SHAs(ex.line), Green: rootstate.Checked(notGreen),
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Approvals {
 		var invalid string

@@ -51,7 +51,7 @@ func (a *Apply) path() rootstate.Path {
 // facts describes the apply and its main pass.
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
-		Range: a.span().Range, Path: a.path(), Commit: a.Commit, Base: a.Base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.endedEarly,
+		Range: a.span().Range, Path: a.path(), Commit: a.Commit, Base: a.Base, ByRoot: a.ByRoot(), Approved: !a.ByRoot() && !a.endedEarly,
 		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.past.Earlier, Histories: a.past.Histories, Machine: a.machine.ID, Busy: a.Stops,
 		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked, Reverted: a.reverted, Quorum: a.quorum, Idle: a.idle(),
 	}

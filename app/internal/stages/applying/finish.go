@@ -5,12 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -73,7 +69,7 @@ func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record
 		done.Digest = a.State.Digest
 	}
 	if via != record.ViaNothing {
-		stored := a.storable(snap)
+		stored := a.strategy().recordedPlan(a, snap)
 		done.Sources = stored.Side().Hash()
 		done.Gates = PassedGates(a)
 		if stored != a.Set {
@@ -81,35 +77,4 @@ func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record
 		}
 	}
 	return done
-}
-
-// storable returns the plan to record. By root it leaves out the members that seem to show a secret,
-// so that the others can be audited. Only a gate covers such a member, and the record names that.
-func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
-	var refused []string
-	var gated []*planning.PlanSet
-	for _, g := range a.Gates.OfKind(applygates.Root) {
-		gated = append(gated, g.Part.Set)
-	}
-	for _, g := range a.Earlier {
-		if project.IsHotfixGate(g.Gate) {
-			gated = append(gated, a.hotfixWith(g.Digest))
-		}
-	}
-	for _, set := range gated {
-		if set != nil && guards.Refused(snap, a.Prefix, set.Document, set.Shown().Hash()) {
-			refused = append(refused, applygates.MembersOf(set.Document)...)
-		}
-	}
-	if !a.byRoot() || len(refused) == 0 && guards.Withheld(a.Set.Document) == "" {
-		return a.Set
-	}
-	rest, err := a.Set.Only(slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool {
-		own, err := a.Set.Only(a.Set.WithGroups([]string{name}))
-		return err != nil || slices.Contains(refused, name) || guards.Withheld(own.Document) != ""
-	}))
-	if err != nil || len(rest.Members) == 0 {
-		return a.Set // which is not stored
-	}
-	return rest
 }

@@ -21,8 +21,8 @@ type AskedGate struct {
 	// Sources and Signed complete the line that approves a hotfix.
 	Sources string `json:"sources,omitempty"`
 	Signed  bool   `json:"signed,omitempty"`
-	// Answer is set at a closed gate of a release's component, for that component's result.
-	Answer *guards.GateAnswer `json:"answer,omitempty"`
+	// Result is set at a closed gate of a release's component, for that component's result.
+	Result *guards.GateAnswer `json:"result,omitempty"`
 }
 
 // GateList has the gates of an apply. Its methods never change a list in place, because copies of an apply share it.
@@ -59,7 +59,7 @@ func (l GateList) Main() AskedGate {
 // AnswerFor returns the answer of the gate at which a component of a release waits, or nil.
 func (l GateList) AnswerFor(component string) *guards.GateAnswer {
 	if waiting := l.Where(holdsComponent(component)); len(waiting) > 0 {
-		return waiting[0].Answer
+		return waiting[0].Result
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func isClosedRootGate(g AskedGate) bool { return g.Kind == applygates.Root && is
 
 // holdsComponent matches the closed gate of one component of a release.
 func holdsComponent(component string) func(AskedGate) bool {
-	return func(g AskedGate) bool { return g.Answer != nil && g.Component == component }
+	return func(g AskedGate) bool { return g.Result != nil && g.Component == component }
 }
 
 // store adds a gate's answer to an apply. If the gate is open, its approval authorises the pass behind it.
@@ -150,7 +150,7 @@ func storeInRelease(a *Apply, g answer) {
 		closed := applygates.Gate{
 			Kind: releaseKind(w.Gate), Op: w.Op, Name: w.Gate, Component: g.Component, Digest: w.Digest, State: applygates.Closed, Code: w.Code, Reason: w.Reason,
 		}
-		a.Gates = a.Gates.Without(holdsComponent(g.Component)).with(AskedGate{Gate: closed, Part: &Pass{Set: g.Plan}, Answer: &w})
+		a.Gates = a.Gates.Without(holdsComponent(g.Component)).with(AskedGate{Gate: closed, Part: &Pass{Set: g.Plan}, Result: &w})
 		return
 	}
 	passed := g.Record()
@@ -178,7 +178,7 @@ func (g AskedGate) isOpenInRelease() bool {
 
 // componentGates returns the gate steps that an apply has asked, by name. It leaves out those of a release.
 func (l GateList) componentGates() GateList {
-	steps := l.Where(func(g AskedGate) bool { return g.Kind == applygates.Component && g.Part != nil && g.Answer == nil })
+	steps := l.Where(func(g AskedGate) bool { return g.Kind == applygates.Component && g.Part != nil && g.Result == nil })
 	slices.SortFunc(steps, func(x, y AskedGate) int { return strings.Compare(x.Name, y.Name) })
 	return steps
 }

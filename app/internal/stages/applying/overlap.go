@@ -121,7 +121,7 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 	for _, a := range running {
 		reserved = append(reserved, Reserved(a)...)
 	}
-	if newest.Set == nil || !newest.byRoot() || newest.gated() {
+	if newest.Set == nil || !newest.ByRoot() || newest.gated() {
 		return false, nil
 	}
 	if RangeOf(newest).Unblocked(newest.Stops, reserved) {
@@ -169,20 +169,6 @@ func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootst
 	}
 	estate, err := planning.Estate(ctx, session)
 	return env.Busy(running, estate), err
-}
-
-// links returns what ties each member of a set to others, or nil if the apply keeps to its waves.
-func (a *Apply) links(set *planning.PlanSet) map[string]run.Links {
-	if !a.byRoot() || a.gated() {
-		return nil
-	}
-	links := make(map[string]run.Links, len(set.Members))
-	for _, id := range a.identities {
-		if set.Members[id.Name] != nil {
-			links[id.Name] = run.Links{Upstream: lists.Among(a.Upstream[id.Name], a.Members), State: id.State, Gated: len(a.trailingGates([]string{id.Component})) > 0}
-		}
-	}
-	return links
 }
 
 // isQueued reports whether every selected member waits for another apply.

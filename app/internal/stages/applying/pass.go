@@ -53,7 +53,7 @@ func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 func (a *Apply) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
 		Commit: a.Commit, Base: a.Base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
-		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.links(set),
+		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.strategy().links(a, set),
 	})
 }
 

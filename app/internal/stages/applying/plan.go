@@ -82,14 +82,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	}
 	a.followRecord(a.Stopped)
 	a.Before.mark(a.Set)
-	switch {
-	case a.byRoot(): // a failed plan stops only its dependents
-	case len(a.Open) > 0: // also for a wave
-		a.endAs(report.PlanFailed, a.Set.LockMessage())
-	case a.OnlyWave > 1: // fails only the readers of a failed plan
-	case planning.PlanStatus(a.Set) == report.PlanFailed:
-		a.endAsUnplanned()
-	}
+	a.strategy().afterPlan(a)
 	return nil
 }
 

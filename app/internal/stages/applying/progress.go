@@ -129,13 +129,12 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 }
 
 // recordPart records how far an apply has got with its own members, without counting its commit as applied.
-func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) (part []ledger.File, err error) {
+func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	facts := a.facts()
 	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
-	if env.After(facts, end); a.byRoot() {
-		part, err = a.partFiles(snap, finished, behind, end.EndedAt)
-	}
+	env.After(facts, end)
+	part, err := a.strategy().partFiles(a, snap, finished, behind, end.EndedAt)
 	if end.Cancelled == "" {
 		a.reportCancelledSteps(env.Holds.Stopped)
 	}
@@ -147,28 +146,12 @@ func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootst
 	return append(part, changes...), errors.Join(err, changesErr)
 }
 
-// partFiles records an apply by root that finished only some members, unless it repeats the last such record.
-func (a *Apply) partFiles(snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
-	part := a.applyRecord(snap, record.ViaNothing, timestamp)
-	if len(a.usedApprovers()) > 0 {
-		part = a.applyRecord(snap, a.State.Via, timestamp)
-	}
-	a.Pending = a.span().Carried(behind...)
-	part.Members, part.Behind, part.Pending = finished, behind, a.Pending
-	parts, err := repository.ReadParts(snap, a.Prefix, part.Env, part.Commit)
-	if n := len(parts); err != nil || n > 0 && (len(part.Members) == 0 || slices.Equal(parts[n-1].Members, part.Members)) && slices.Equal(parts[n-1].Behind, behind) {
-		return nil, err
-	}
-	plan, err := a.planFiles(snap, part.Via)
-	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
-}
-
 // planFiles returns the files of the plan that an apply record names.
 func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, error) {
 	if via == record.ViaNothing || len(a.Set.Members) == 0 {
 		return nil, nil
 	}
-	stored := a.storable(snap)
+	stored := a.strategy().recordedPlan(a, snap)
 	files, _, err := guards.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
 	return files, err
 }

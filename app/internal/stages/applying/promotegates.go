@@ -39,7 +39,7 @@ func (r *Release) Plan(a *Apply) (fanout.Plan, error) {
 
 // closedInRelease returns the gates at which the components of a release wait, by component.
 func closedInRelease(gates GateList) (all []GatedPlan) {
-	for _, g := range gates.Where(func(g AskedGate) bool { return g.Answer != nil }) {
+	for _, g := range gates.Where(func(g AskedGate) bool { return g.Result != nil }) {
 		closed := GatedPlan{Gate: g.Gate}
 		if set := g.Part.Set; set != nil && digest.Same(set.Document.Digest, g.Digest) {
 			closed.Plan = set

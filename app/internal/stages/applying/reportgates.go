@@ -156,21 +156,13 @@ func (a *Apply) waveRows() (rows []report.Wave) {
 		return nil
 	}
 	for i, components := range a.Set.Selection.Waves {
-		if a.byRoot() {
-			rows = append(rows, a.waveRowByRoot(i+1, components))
-			continue
-		}
-		row := a.waveRow(i+1, components)
-		before := slices.IndexFunc(a.Before.Waves, func(w report.Wave) bool { return w.Wave == row.Wave })
-		if before >= 0 && (row.Wave < a.OnlyWave || row.Status == report.WaveApplied && a.Before.Waves[before].Status == report.WaveApplied) {
-			row = a.Before.Waves[before] // it changed nothing more
-		}
-		rows = append(rows, row)
+		rows = append(rows, a.strategy().waveRow(a, i+1, components))
 	}
 	return rows
 }
 
-func (a *Apply) waveRow(wave int, components []string) report.Wave {
+// currentWaveRow describes a gated wave by what this run has done.
+func (a *Apply) currentWaveRow(wave int, components []string) report.Wave {
 	row := report.Wave{Wave: wave, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave), Components: components, Status: a.waveStatus(wave)}
 	p := a.passOf(wave)
 	switch {

@@ -108,9 +108,9 @@ func underOwnGate(row report.Wave, passed []record.Gate) report.Wave {
 	return row
 }
 
-// waveRowByRoot is waveRow for an apply by root, where an approval at a gate covers roots as that of a merge does.
-func (a *Apply) waveRowByRoot(wave int, components []string) report.Wave {
-	row := a.waveRow(wave, components)
+// waveRow names the approvers of the wave's own roots, whether they approved a pull request or a gate.
+func (byRoot) waveRow(a *Apply, wave int, components []string) report.Wave {
+	row := a.currentWaveRow(wave, components)
 	members := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.State.Members[name].Wave != wave })
 	if before := a.finishedWave(wave); before != nil && (len(members) == 0 || row.Status == report.WaveApplied) {
 		return *before

@@ -152,7 +152,7 @@ func (rn *runner) newAttempt(op string) (*Apply, error) {
 // admit checks that an apply may run now, and gives it what earlier attempts have left on the ledger.
 func (rn *runner) admit(ctx context.Context, a *Apply) error {
 	t := &rn.target
-	if err := rn.in.waveRecord(); err != nil && !a.byRoot() { // by root, the ledger has the earlier waves
+	if err := a.strategy().checkInput(rn.in); err != nil {
 		return err
 	}
 	if err := rn.in.overlap.admits(t.Policy.Env); err != nil {

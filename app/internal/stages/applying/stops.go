@@ -8,21 +8,14 @@ import (
 
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // stopMembers decides which members may not start. If the apply is a whole, a stop ends it.
 func (a *Apply) stopMembers(now time.Time) {
 	a.decided = a.facts().Decide(a.verdicts, now)
-	switch {
-	case a.endedEarly:
-	case a.byRoot():
-		a.Stops = a.decided
-	case len(a.decided) > 0:
-		a.Stops = a.decided.Waits()
-		a.State = run.State{}
-		a.endAs(report.Waiting, a.notStarted()+" "+a.reportStops())
+	if !a.endedEarly {
+		a.strategy().stop(a, a.decided)
 	}
 }
 

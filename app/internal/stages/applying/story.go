@@ -32,7 +32,7 @@ func ToldRange(a *Apply) rootstate.Range {
 
 // StoryRun returns what a merge's story needs to know of an apply.
 func StoryRun(a *Apply, running bool) story.Run {
-	told := story.Run{Range: ToldRange(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
+	told := story.Run{Range: ToldRange(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.ByRoot(), Running: running}
 	if running && Admits(a) {
 		told.Reserved = Reserved(a)
 	}

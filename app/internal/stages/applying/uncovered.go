@@ -86,7 +86,7 @@ func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v co
 			continue
 		}
 		if !v.BySource() {
-			if v.Code == cover.CodeOtherEffects && !a.byRoot() && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
+			if v.Code == cover.CodeOtherEffects && !a.ByRoot() && slices.ContainsFunc(a.Merges[i+1:], func(older record.Merge) bool { return older.Sources[v.Member] != "" }) {
 				v.Reason += "; this commit combines several pull requests here, and only the newest, " + m.Op + ", is compared with it. With applyBy: root, their approvals add up"
 			}
 			break

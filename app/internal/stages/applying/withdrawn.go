@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
@@ -31,39 +30,21 @@ func (a *Apply) findReverted(ctx context.Context, session *planning.Session, lin
 	return err
 }
 
-// checkWanted checks that nobody has cancelled or reverted the change of a step. By root, it stops only that
-// step's members. As a whole, any unfinished member counts.
+// checkWanted checks that nobody has cancelled or reverted the change that some steps would apply.
 func (ex *execution) checkWanted(ctx context.Context, env rootstate.Env, tasks []*executor.Task) (rootstate.Check, error) {
 	a := ex.apply
 	if err := a.findReverted(ctx, ex.reader, ex.line); err != nil {
 		return rootstate.Check{}, err
 	}
-	members := ex.unfinished()
-	if a.byRoot() {
-		members = nil
-		for _, t := range tasks {
-			members = append(members, t.Member())
-		}
-	}
 	env.Retry(rootstate.Scope{All: a.Retry, AskedAt: a.StartedAt})
-	stops := a.span().Withdrawn(members, env.Holds, a.reverted)
-	if len(stops) == 0 {
-		return rootstate.Checked(""), nil
-	}
-	first := slices.Min(slices.Collect(maps.Keys(stops)))
-	if a.byRoot() {
-		a.addStops(stops, members, first)
-	}
-	return rootstate.Checked(first + " " + stops[first].String()), nil
+	return rootstate.Checked(a.strategy().withdrawn(ex, env.Holds, tasks)), nil
 }
 
-// addStops takes the members of a step out of a running apply. Those without a stop wait for the member first.
-func (a *Apply) addStops(stops rootstate.Stops, members []string, first string) {
-	all := rootstate.Stops{}
-	for _, name := range members {
-		all[name] = record.Stop{Cause: record.Dependency, By: first}
+// firstStop returns the first stopped root by name, and a sentence that says why. Both are "" if there is none.
+func firstStop(stops rootstate.Stops) (root, why string) {
+	if len(stops) == 0 {
+		return "", ""
 	}
-	maps.Copy(all, a.Stops)
-	maps.Copy(all, stops)
-	a.Stops = all
+	root = slices.Min(slices.Collect(maps.Keys(stops)))
+	return root, root + " " + stops[root].String()
 }
