@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/applygates"
@@ -76,7 +77,7 @@ func At(t *testing.T, kind applygates.Kind) Waiting {
 		applygates.Round: mainGate + "-round-2", applygates.Wave: "release-wave-2", applygates.Component: root + ".go-live",
 	}[kind]
 	line := applying.LineAt(a, g)
-	approve := applying.OfferAt(a, g).Comment()
+	approve := runview.OfferAt(a, g).Comment()
 	pass := &applying.Pass{Set: a.Set, State: a.State}
 	closed := applying.AskedGate{Gate: g.Gate}
 	closed.State = applygates.Closed

@@ -63,7 +63,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 	}
 	answers := make([]answer, len(requests))
 	for i, r := range requests {
-		outcomes[i].Verdict = k.apply.withVotes(outcomes[i].Verdict, r.GatedPlan, k.apply.quorum.Votes)
+		outcomes[i].Verdict = withVotes(k.apply, outcomes[i].Verdict, r.GatedPlan, k.apply.quorum.Votes)
 		answers[i] = answerOf(r, questions[i], outcomes[i])
 		store(k.apply, answers[i])
 	}
@@ -139,7 +139,7 @@ func (k asker) approvals() history.Approvals {
 				return gatePlan(g.Part.Set)
 			}
 		}
-		if set := a.hotfixWith(d); set != nil {
+		if set := a.HotfixWith(d); set != nil {
 			return gatePlan(set)
 		}
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
-func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) error {
+func readAttempted(ctx context.Context, a *Apply, client *repository.Client) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
 	}
@@ -25,7 +25,7 @@ func (a *Apply) readAttempted(ctx context.Context, client *repository.Client) er
 	runs, err := repository.ReadChanges(snap, a.Prefix, a.Policy.Env.Name, a.Commit)
 	for _, run := range slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }) {
 		for _, root := range run.Roots {
-			if p := appliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
+			if p := AppliedPlanOf(root); len(p.Entries)+len(p.Tried) > 0 {
 				a.Before.Plans = append(a.Before.Plans, p)
 			}
 		}
@@ -42,7 +42,7 @@ func EarlierRuns(snap *ledger.Snapshot, a *Apply) ([]record.Changes, error) {
 	return repository.ReadChangesAt(snap, a.Prefix, a.Policy.Env.Name, lists.Without(r.Commits, []string{a.Commit}))
 }
 
-func appliedPlanOf(root record.RootChanges) AppliedPlan {
+func AppliedPlanOf(root record.RootChanges) AppliedPlan {
 	p := AppliedPlan{Member: root.Root}
 	if root.Outcome != record.OutcomeApplied {
 		p.Tried = []changeset.Entry{}
@@ -60,7 +60,7 @@ func appliedPlanOf(root record.RootChanges) AppliedPlan {
 }
 
 // coveringOp returns the op whose approval covers a member.
-func (a *Apply) coveringOp(member string) string {
+func coveringOp(a *Apply, member string) string {
 	for _, v := range a.Cover {
 		switch {
 		case v.Member != member || v.By == nil:

@@ -57,15 +57,15 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	a.Before.Held = nil
 	a.Before.Covering = nil
 	a.Before.Gates = nil
-	a.Round, err = a.newestRound(rn.snap, nil)
+	a.Round, err = newestRound(a, rn.snap, nil)
 	if err != nil {
 		return err
 	}
 	a.Round = max(1, a.Round)
 	covered := a.cover(rn.approved, a.Set)
 	a.setCover(covered)
-	a.noteVotes(covered)
-	if a.hasNothingLeft(covered, rn.Now()) {
+	noteVotes(a, covered)
+	if hasNothingLeft(a, covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
 	soFar, err := rn.coverByRootGates(ctx, covered)
@@ -80,9 +80,9 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	a.stopMembers(rn.Now())
-	a.inheritErrors(rn.in)
-	if err := a.holdStopped(); err != nil {
+	stopMembers(a, rn.Now())
+	inheritErrors(a, rn.in)
+	if err := holdStopped(a); err != nil {
 		return err
 	}
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Cause != "" })
@@ -105,7 +105,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 			waiting = append(waiting, v.Member)
 		}
 	}
-	requests, err := a.rootRequests(a.Set.WithGroups(waiting), covered)
+	requests, err := rootRequests(a, a.Set.WithGroups(waiting), covered)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 }
 
 // rootRequests returns the gate of all waiting members, then that of each member or group.
-func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests []request, err error) {
+func rootRequests(a *Apply, waiting []string, covered cover.Report) (requests []request, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
 		if err != nil {
@@ -153,7 +153,7 @@ func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests [
 	if err != nil {
 		return nil, err
 	}
-	if a.usesOtherPlanAt(all, joint.Document.Digest, covered) {
+	if usesOtherPlanAt(a, all, joint.Document.Digest, covered) {
 		all = project.RootGate(all, strings.Join(waiting, "+")) // asking at the same gate would void the approval in use
 	}
 	err = add(all, "", waiting)
@@ -167,7 +167,7 @@ func (a *Apply) rootRequests(waiting []string, covered cover.Report) (requests [
 
 // usesOtherPlanAt reports whether an approval at one of the commit's gates covers a member, or counts towards its
 // quorum although it is for another digest.
-func (a *Apply) usesOtherPlanAt(name string, d digest.Digest, covered cover.Report) bool {
+func usesOtherPlanAt(a *Apply, name string, d digest.Digest, covered cover.Report) bool {
 	here := func(p *cover.Merge) bool { return p != nil && p.Op == a.Op && p.Gate == name }
 	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	counts := func(p *cover.Merge) bool {
@@ -204,7 +204,7 @@ func (byRoot) links(a *Apply, set *planning.PlanSet) map[string]run.Links {
 	links := make(map[string]run.Links, len(set.Members))
 	for _, id := range a.identities {
 		if set.Members[id.Name] != nil {
-			links[id.Name] = run.Links{Upstream: lists.Among(a.Upstream[id.Name], a.Members), State: id.State, Gated: len(a.trailingGates([]string{id.Component})) > 0}
+			links[id.Name] = run.Links{Upstream: lists.Among(a.Upstream[id.Name], a.Members), State: id.State, Gated: len(trailingGates(a, []string{id.Component})) > 0}
 		}
 	}
 	return links
@@ -242,7 +242,7 @@ func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
 	}
 	for _, g := range a.Earlier {
 		if project.IsHotfixGate(g.Gate) {
-			gated = append(gated, a.hotfixWith(g.Digest))
+			gated = append(gated, a.HotfixWith(g.Digest))
 		}
 	}
 	for _, set := range gated {
@@ -265,9 +265,9 @@ func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
 
 // partFiles returns nothing if the record would repeat the previous one.
 func (byRoot) partFiles(a *Apply, snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
-	part := a.applyRecord(snap, record.ViaNothing, timestamp)
-	if len(a.usedApprovers()) > 0 {
-		part = a.applyRecord(snap, a.State.Via, timestamp)
+	part := applyRecord(a, snap, record.ViaNothing, timestamp)
+	if len(usedApprovers(a)) > 0 {
+		part = applyRecord(a, snap, a.State.Via, timestamp)
 	}
 	a.Pending = a.span().Carried(behind...)
 	part.Members = finished
@@ -277,7 +277,7 @@ func (byRoot) partFiles(a *Apply, snap *ledger.Snapshot, finished, behind []stri
 	if err != nil || repeatsLast(part, parts) {
 		return nil, err
 	}
-	plan, err := a.planFiles(snap, part.Via)
+	plan, err := planFiles(a, snap, part.Via)
 	return append(plan, ledger.File{Path: record.PartPath(a.Prefix, part.Env, part.Commit, len(parts)+1), Content: part.JSON()}), err
 }
 

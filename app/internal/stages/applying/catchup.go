@@ -15,7 +15,7 @@ import (
 
 // catchUp gives a stored run the outcomes that the ledger has. It lacks them if the database failed or was
 // restored from a backup. If the run has ended on the ledger, catchUp ends it, and nothing is written again.
-func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time.Time) error {
+func catchUp(ctx context.Context, a *Apply, client *repository.Client, now time.Time) error {
 	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
@@ -26,7 +26,7 @@ func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time
 	}
 	open := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return !m.Status.Final() })
 	for _, root := range recorded.Roots {
-		a.adopt(root)
+		adoptOutcome(a, root)
 	}
 	a.caughtUp = recorded.Ended && open
 	if !a.caughtUp {
@@ -45,11 +45,11 @@ func (a *Apply) catchUp(ctx context.Context, client *repository.Client, now time
 	if left := a.facts().Left(a.end(now)); a.ByRoot() && len(left) > 0 {
 		a.Pending = a.span().Carried(slices.Collect(maps.Keys(left))...)
 	}
-	a.conclude()
+	conclude(a)
 	return nil
 }
 
-func (a *Apply) adopt(root record.RootChanges) {
+func adoptOutcome(a *Apply, root record.RootChanges) {
 	var outcome run.Outcome
 	switch root.Outcome {
 	case record.OutcomeApplied:
@@ -75,9 +75,9 @@ func (a *Apply) adopt(root record.RootChanges) {
 // CaughtUp reports whether a resumed apply had ended before, according to the ledger.
 func CaughtUp(a *Apply) bool { return a.caughtUp }
 
-// confirm finds the roots whose outcome the previous attempt at this commit did not see, and that have
+// confirmUnknown finds the roots whose outcome the previous attempt at this commit did not see, and that have
 // nothing left to apply. Their changes have applied. It returns that attempt's corrected record.
-func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
+func confirmUnknown(a *Apply, snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
 	if a.Follows == "" || a.Correction != nil || a.Set == nil {
 		return nil, nil, nil
 	}
@@ -95,12 +95,12 @@ func (a *Apply) confirm(snap *ledger.Snapshot) (roots []string, _ []ledger.File,
 }
 
 // noteConfirmed counts the confirmed roots among what this commit has applied.
-func (a *Apply) noteConfirmed(snap *ledger.Snapshot) error {
-	roots, _, err := a.confirm(snap)
+func noteConfirmed(a *Apply, snap *ledger.Snapshot) error {
+	roots, _, err := confirmUnknown(a, snap)
 	for i, p := range slices.Backward(a.Before.Plans) {
 		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {
 			roots = slices.Delete(roots, at, at+1)
-			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: sumOf(p.Entries, p.Tried), Details: a.Set.Details()[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
+			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: SumOf(p.Entries, p.Tried), Details: a.Set.Details()[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
 		}
 	}
 	return err

@@ -27,13 +27,13 @@ const (
 )
 
 // changesFiles records what the run is about to change or has changed, and what it has confirmed.
-func (a *Apply) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
-	_, confirmed, confirmErr := a.confirm(snap)
-	own, err := a.ownChangesFiles(snap, at)
+func changesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+	_, confirmed, confirmErr := confirmUnknown(a, snap)
+	own, err := ownChangesFiles(a, snap, at)
 	return append(confirmed, own...), errors.Join(confirmErr, err)
 }
 
-func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
@@ -47,15 +47,15 @@ func (a *Apply) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.Fi
 	remaining := lineage.Remaining(included.Range, earlier)
 	for _, p := range a.AllPasses() {
 		for _, name := range p.State.Order {
-			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
+			if outcome := outcomeOf(a, p.State.Members[name], at != starting); outcome != "" {
 				own := origins.Only(func(m record.Merge) bool { return included.Affects(m, name, a.changes) })
-				resources := a.resourceChanges(p, name, own, remaining)
+				resources := resourceChanges(a, p, name, own, remaining)
 				executor.ResultsOf(p.State.Members[name]).AddTo(resources)
-				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: resources})
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: coveringOp(a, name), Outcome: outcome, Resources: resources})
 			}
 		}
 	}
-	c.Notices = a.finishedNotices()
+	c.Notices = finishedNotices(a)
 	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
 	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots)+len(c.Notices) == 0 || slices.Equal(stored, file.Content) {
 		return nil, err
@@ -70,13 +70,13 @@ func Changed(a *Apply) changelog.Roots {
 	for _, p := range a.AllPasses() {
 		for _, name := range p.State.Order {
 			m := p.State.Members[name]
-			outcome := a.outcomeOf(m, true)
+			outcome := outcomeOf(a, m, true)
 			if outcome == "" {
 				continue
 			}
 			root := record.RootChanges{Root: name, Outcome: outcome}
 			if p.Set != nil && p.Set.Document != nil && p.Set.Members[name] != nil {
-				root.Resources = a.resourceChanges(p, name, nil, included)
+				root.Resources = resourceChanges(a, p, name, nil, included)
 			}
 			executor.ResultsOf(m).AddTo(root.Resources)
 			for _, c := range changelog.RootsOf([]record.RootChanges{root}) {
@@ -103,7 +103,7 @@ func (a *Apply) cause() string {
 }
 
 // outcomeOf returns "" for a member that changes nothing in a pass.
-func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
+func outcomeOf(a *Apply, m *run.MemberState, idle bool) record.Outcome {
 	switch {
 	case m.Status == run.Applied:
 		return record.OutcomeApplied
@@ -115,14 +115,14 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *Apply) resourceChanges(p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
+func resourceChanges(a *Apply, p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
 		pulls, listed := lineage.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}
 		c.Pulls = pulls
-		c.Approvers = lists.Union(a.approversOfPulls(included.Merges, pulls, member), a.approversOfResource(p, member, origins.Omitting(member, e.Address)))
+		c.Approvers = lists.Union(approversOfPulls(a, included.Merges, pulls, member), approversOfResource(a, p, member, origins.Omitting(member, e.Address)))
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}
@@ -144,7 +144,7 @@ func (a *Apply) resourceChanges(p *Pass, member string, origins lineage.Origins,
 
 // approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
 // changes can be the one that covers it.
-func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member string) (names []string) {
+func approversOfPulls(a *Apply, merges []record.Merge, pulls []int, member string) (names []string) {
 	for _, m := range merges {
 		if m.PR != nil && slices.Contains(pulls, *m.PR) && m.ApprovedSources[member] != "" {
 			approvers, _ := a.mergeApprovers(m.Commit)
@@ -155,7 +155,7 @@ func (a *Apply) approversOfPulls(merges []record.Merge, pulls []int, member stri
 }
 
 // approversOfResource leaves out the approvers of the merges in others, whose plans had only other resources.
-func (a *Apply) approversOfResource(p *Pass, member string, others []string) []string {
+func approversOfResource(a *Apply, p *Pass, member string, others []string) []string {
 	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
 		if len(names) > 0 {
 			return names
@@ -178,4 +178,10 @@ func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
 		c.Attributes = append(c.Attributes, redact.Text(e.Attributes[i].Path))
 	}
 	return append(all, c)
+}
+
+// changes reports whether the main pass changes a member.
+func (a *Apply) changes(member string) bool {
+	planned := a.Set.Members[member]
+	return planned != nil && !planned.Planned.NoChanges
 }

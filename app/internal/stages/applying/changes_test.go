@@ -24,7 +24,7 @@ func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
 			Members:  map[string]*planning.PlannedMember{"app": {}},
 			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},
 		}
-		if got := a.resourceChanges(&a.Pass, "app", nil, RangeOf(a)); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
+		if got := resourceChanges(a, &a.Pass, "app", nil, RangeOf(a)); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
 			t.Errorf("got %+v, want %s", got, want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestAResourceNamesOnlyThoseWhoApprovedIt(t *testing.T) {
 	a.State.Via = record.ViaMerges
 	a.Covering = map[string][]string{"c1": {"net"}, "c2": {"net"}}
 	for omitting, want := range map[string]string{"": "[alice bob]", "c2": "[alice]", "c2 c1": "[alice bob]"} {
-		if got := fmt.Sprint(a.approversOfResource(&a.Pass, "net", strings.Fields(omitting))); got != want {
+		if got := fmt.Sprint(approversOfResource(a, &a.Pass, "net", strings.Fields(omitting))); got != want {
 			t.Errorf("if the plans of %q omit it: got %s, want %s", omitting, got, want)
 		}
 	}

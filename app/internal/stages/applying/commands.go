@@ -15,7 +15,7 @@ import (
 
 // passedBefore returns the members that the previous run of this apply finished, according to the
 // ledger or, after a crash, the resume record.
-func (a *Apply) passedBefore() (members []string) {
+func passedBefore(a *Apply) (members []string) {
 	if a.attempted() {
 		members = slices.Clone(a.Unfinished.Passed)
 	}
@@ -31,9 +31,9 @@ func (a *Apply) passedBefore() (members []string) {
 	return members
 }
 
-// passed returns Attempt.Passed.
-func (a *Apply) passed() (members []string) {
-	commands := a.commands()
+// passedCommands returns Attempt.Passed.
+func passedCommands(a *Apply) (members []string) {
+	commands := commandSteps(a)
 	for _, m := range a.Passes().Members() {
 		if (m.Status == run.Applied || m.Status == run.NoChanges) && slices.ContainsFunc(commands, func(u run.Unit) bool { return u.Component == m.Component }) {
 			members = append(members, m.Member)
@@ -42,7 +42,7 @@ func (a *Apply) passed() (members []string) {
 	return members
 }
 
-func (a *Apply) commands() []run.Unit {
+func commandSteps(a *Apply) []run.Unit {
 	return slices.DeleteFunc(slices.Clone(a.Set.Units), func(u run.Unit) bool { return u.Step != project.CommandKind })
 }
 
@@ -50,7 +50,7 @@ func (a *Apply) commands() []run.Unit {
 // ends. Its commit counts as applied already, so nothing else would select them again.
 func (ex *execution) storeCommands(ctx context.Context) error {
 	a := ex.apply
-	commands := a.commands()
+	commands := commandSteps(a)
 	if a.Correction == nil || len(commands) == 0 || a.Passes().Halted() != "" {
 		return nil
 	}

@@ -20,7 +20,7 @@ func gatesIn(c *project.Component) []stepref.Ref {
 }
 
 // trailingGates returns the gates that end those of the components that are part of the apply.
-func (a *Apply) trailingGates(components []string) []stepref.Ref {
+func trailingGates(a *Apply, components []string) []stepref.Ref {
 	var steps []stepref.Ref
 	for _, name := range components {
 		for _, g := range gatesIn(a.components[name]) {
@@ -33,14 +33,14 @@ func (a *Apply) trailingGates(components []string) []stepref.Ref {
 }
 
 // gatesBefore returns the gates that must be open before a member starts.
-func (a *Apply) gatesBefore(member string) []stepref.Ref {
+func gatesBefore(a *Apply, member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	c := a.components[m.Component]
-	return append(executor.GatesBefore(stepref.Ref{Component: c, Index: m.Step}), a.trailingGates(c.Dependencies())...)
+	return append(executor.GatesBefore(stepref.Ref{Component: c, Index: m.Step}), trailingGates(a, c.Dependencies())...)
 }
 
 // endsAtGate reports whether a gate has to be checked even if nothing is left to apply.
-func (a *Apply) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection.Order())) > 0 }
+func endsAtGate(a *Apply) bool { return len(trailingGates(a, a.Set.Selection.Order())) > 0 }
 
 // holdAtGate notes that a member waits at a component gate, so that no round plans it again.
 func (a *Apply) holdAtGate(member string) {
@@ -51,7 +51,7 @@ func (a *Apply) holdAtGate(member string) {
 }
 
 func (ex *execution) gatesOpen(ctx context.Context, step stepref.Ref) (bool, error) {
-	for _, g := range ex.apply.gatesBefore(step.Member()) {
+	for _, g := range gatesBefore(ex.apply, step.Member()) {
 		if open, err := ex.checkGate(ctx, g); err != nil {
 			return false, err
 		} else if !open {
@@ -70,7 +70,7 @@ func (ex *execution) gatesOpen(ctx context.Context, step stepref.Ref) (bool, err
 // only when they are open.
 func (ex *execution) lastGates(ctx context.Context) (open bool, err error) {
 	open = true
-	for _, g := range ex.apply.trailingGates(ex.apply.Set.Selection.Order()) {
+	for _, g := range trailingGates(ex.apply, ex.apply.Set.Selection.Order()) {
 		if !ex.apply.deployed(g.Component.Name) {
 			continue
 		}
@@ -113,7 +113,7 @@ func (ex *execution) checkGate(ctx context.Context, step stepref.Ref) (bool, err
 		}
 		return ex.asker().opens(ctx, r)
 	}
-	r, err := a.componentRequest(step)
+	r, err := componentRequest(a, step)
 	if err != nil || len(r.members) == 0 {
 		return err == nil, err
 	}
@@ -122,7 +122,7 @@ func (ex *execution) checkGate(ctx context.Context, step stepref.Ref) (bool, err
 
 // componentRequest returns a component's gate as a gate of the green commit. It has the approvers and the
 // review rule of a round, and an approval does not count for another commit. It may guard no members.
-func (a *Apply) componentRequest(step stepref.Ref) (request, error) {
+func componentRequest(a *Apply, step stepref.Ref) (request, error) {
 	component := step.Component.Name
 	set := a.Set
 	for _, p := range a.Later {

@@ -89,7 +89,7 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 }
 
 // leaveOutFrozen takes the frozen roots and their dependents out of the plan of a drift correction.
-func (a *Apply) leaveOutFrozen() error {
+func leaveOutFrozen(a *Apply) error {
 	if a.cause() != record.ForDrift {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (a *Apply) leaveOutFrozen() error {
 }
 
 // explainDrift replaces the reasons that would speak of merges.
-func (a *Apply) explainDrift(covered cover.Report) {
+func explainDrift(a *Apply, covered cover.Report) {
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
 			covered.Members[i].Reason = "a " + a.cause() + " needs its own approval"
@@ -117,7 +117,7 @@ func (a *Apply) explainDrift(covered cover.Report) {
 	a.setCover(covered)
 }
 
-func (a *Apply) correctionFiles(snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
+func correctionFiles(a *Apply, snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
 	done.Correction = a.Correction.Number
 	return CorrectionFiles(snap, a.Member, done)
 }

@@ -21,9 +21,9 @@ func (rn *runner) decide(ctx context.Context) error {
 	if err := rn.authorise(ctx); err != nil {
 		return err
 	}
-	a.warnOfUnended(rn.in)
-	a.relyOnHotfixes()
-	offers, err := a.hotfixRequests()
+	warnOfUnended(a, rn.in)
+	relyOnHotfixes(a)
+	offers, err := hotfixRequests(a)
 	if err != nil {
 		return err
 	}
@@ -42,14 +42,14 @@ func (rn *runner) authorise(ctx context.Context) error {
 	if err := rn.approveRewrite(ctx, rewrite); err != nil {
 		return err
 	}
-	a.stopMembers(rn.Now())
+	stopMembers(a, rn.Now())
 	return nil
 }
 
 // hasNothingLeft reports whether the commit can be recorded as applied at once.
-func (a *Apply) hasNothingLeft(covered cover.Report, now time.Time) bool {
+func hasNothingLeft(a *Apply, covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
-	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !a.endsAtGate() && !a.facts().Waits(now))
+	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !endsAtGate(a) && !a.facts().Waits(now))
 }
 
 // rely notes the approvals that cover members, and returns them as Pass.Covering.
@@ -68,7 +68,7 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // a merge's record lists its own
 				a.Approvers[ownersKey(key, v.Member)] = owners
 			}
-			if m := a.mergeAt(by.Commit); !by.AtGate && !by.Partial && m != nil {
+			if m := a.MergeAt(by.Commit); !by.AtGate && !by.Partial && m != nil {
 				a.Approvers[key] = m.Approval.ApprovedBy
 			} else if a.Approvers[key] == nil {
 				a.Approvers[key] = by.Approvers

@@ -48,7 +48,7 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 }
 
 // readHolds notes the approvals and holds that the ledger has now. A user's retry ends some of the holds.
-func (a *Apply) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
+func readHolds(a *Apply, snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
 	env, news, newsErr := readNews(snap, t, a.Scope(), now)
 	retry, retryErr := a.strategy().isRetry(a, in, snap, env, news)
 	a.Seen = news.Approvals

@@ -29,8 +29,8 @@ type Before struct {
 	Plans []AppliedPlan `json:"plans,omitempty"`
 }
 
-// follow inherits the previous apply's progress if its commit, base and gate match.
-func (a *Apply) follow(earlier *Apply) {
+// followEarlier inherits the previous apply's progress if its commit, base and gate match.
+func followEarlier(a *Apply, earlier *Apply) {
 	if earlier == nil || earlier.Commit != a.Commit {
 		return
 	}
@@ -46,7 +46,7 @@ func (a *Apply) follow(earlier *Apply) {
 		Gates: earlier.mainGates(), Covering: slices.Clone(earlier.Before.Covering),
 	}
 	b.Covering = lists.Union(b.Covering, slices.Collect(maps.Keys(earlier.Covering)))
-	b.Plans = slices.Concat(earlier.Before.Plans, earlier.appliedPlans())
+	b.Plans = slices.Concat(earlier.Before.Plans, AppliedPlans(earlier))
 	if b.Applied == nil {
 		b.Applied = map[string][]run.InputRead{}
 	}

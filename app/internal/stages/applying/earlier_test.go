@@ -29,7 +29,7 @@ func TestApplyInheritsProgressOnlyForTheSameCommit(t *testing.T) {
 			t.Parallel()
 			a := kept(t)
 			tt.change(a)
-			a.follow(earlier)
+			followEarlier(a, earlier)
 			_, applied := a.Before.Applied["net"]
 			if held := len(a.Before.Held["app"]) == 1; applied != tt.follows || held != tt.follows {
 				t.Errorf("applied %v and held %v are taken over, want %v", applied, held, tt.follows)

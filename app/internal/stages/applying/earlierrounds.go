@@ -8,11 +8,11 @@ import (
 
 // heldByLedger holds members whose current plan matches a round requested in the ledger. They need
 // that round even if the stored run is lost or merges now cover them.
-func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error {
+func heldByLedger(a *Apply, snap *ledger.Snapshot, covered cover.Report) error {
 	if a.Release != nil { // a promote lists them in its attempt record
 		return nil
 	}
-	newest, err := a.newestRound(snap, nil)
+	newest, err := newestRound(a, snap, nil)
 	if err != nil || newest == 0 {
 		return err
 	}
@@ -21,13 +21,13 @@ func (a *Apply) heldByLedger(snap *ledger.Snapshot, covered cover.Report) error 
 		return err
 	}
 	for _, names := range roundCandidates(covered) {
-		n, err := a.askedFor(snap, s, a.Set.WithDependents(run.Passes{&s}, names))
+		n, err := roundAskedFor(a, snap, s, a.Set.WithDependents(run.Passes{&s}, names))
 		if err != nil {
 			return err
 		}
 		for _, name := range names {
 			if n > 0 {
-				a.holdMoved(name, anyRead(a.Set.Members[name]))
+				holdMoved(a, name, anyRead(a.Set.Members[name]))
 			}
 		}
 	}

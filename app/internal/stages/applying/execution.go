@@ -99,7 +99,7 @@ func (rn *runner) execute(ctx context.Context) error {
 		return err
 	}
 	rn.execution = ex
-	if err := a.holdLaterWaves(); err != nil {
+	if err := holdLaterWaves(a); err != nil {
 		return err
 	}
 	if err := save(ctx, rn.in.Journal, a); err != nil {
@@ -122,7 +122,7 @@ func (rn *runner) execute(ctx context.Context) error {
 		return err
 	}
 	err = ex.passes(ctx)
-	a.failStopped()
+	failStopped(a)
 	running := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Running })
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil && !running && !a.Passes().Complete() {
 		a.cancel(cancelled.Error())

@@ -48,11 +48,11 @@ func TestStepWithMissingFilesHasUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	a := kept(t)
 	stagetest.Must(t, a.State.Start("net"))
-	if a.plansMissing() {
+	if plansMissing(a) {
 		t.Fatal("the plans are there")
 	}
 	stagetest.Must(t, os.RemoveAll(a.Dir))
-	if !a.plansMissing() {
+	if !plansMissing(a) {
 		t.Fatal("the plans are gone, and nobody sees it")
 	}
 	net := stepref.Ref{Component: &project.Component{Name: "net", Deploy: []project.DeployPhase{{Steps: []project.Step{{}}}}}}
@@ -63,7 +63,7 @@ func TestStepWithMissingFilesHasUnknownOutcome(t *testing.T) {
 	}
 	stagetest.Must(t, ex.Recover(t.Context()))
 	a.State.Halt("superseded")
-	a.conclude()
+	conclude(a)
 	if got := a.State.Members["net"].Status; got != run.Unknown {
 		t.Errorf("net is %s, want unknown", got)
 	}
@@ -115,9 +115,9 @@ func TestRepeatedTakeoversStopRetries(t *testing.T) {
 			t.Fatal("it never ends")
 		}
 		a := kept(t)
-		a.follow(before)
+		followEarlier(a, before)
 		a.State.Halt("superseded: another run took over")
-		a.conclude()
+		conclude(a)
 		if before = a; a.Fresh {
 			continue
 		}
@@ -127,7 +127,7 @@ func TestRepeatedTakeoversStopRetries(t *testing.T) {
 		break
 	}
 	again := kept(t)
-	again.follow(before)
+	followEarlier(again, before)
 	if again.Again != 0 {
 		t.Error("an apply a person asked for goes on counting")
 	}

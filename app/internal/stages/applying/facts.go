@@ -92,7 +92,7 @@ func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
 
 // end describes the end of an apply that has started, or that had nothing to apply.
 func (a *Apply) end(now time.Time) rootstate.End {
-	end := rootstate.End{Token: a.Token, Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: a.stateUses()}
+	end := rootstate.End{Token: a.Token, Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: stateUses(a)}
 	end.Results, end.Idle = a.results(a.State.Order), a.idle()
 	for name, r := range end.Results {
 		if r.Status == run.Applied {
@@ -136,7 +136,7 @@ func waitsAt(reached []GatedPlan, member string) rootstate.GateKind {
 }
 
 // stateUses returns what each pass did to the states of its roots, or nil if the apply does not track them.
-func (a *Apply) stateUses() []rootstate.StateUse {
+func stateUses(a *Apply) []rootstate.StateUse {
 	if a.States == nil {
 		return nil
 	}

@@ -26,27 +26,27 @@ func (rn *runner) record(ctx context.Context) error {
 			return err
 		}
 	}
-	a.conclude()
+	conclude(a)
 	a.Fresh = a.Fresh && runctl.Cancelled(ctx) == nil
 	return save(ctx, ex.in.Journal, a)
 }
 
 // needsFresh reports whether only a new plan can continue the apply.
-func (a *Apply) needsFresh() bool {
-	return a.endsWaiting() && a.Passes().Halted() != "" || a.hasUnknown()
+func needsFresh(a *Apply) bool {
+	return endsWaiting(a) && a.Passes().Halted() != "" || hasUnknown(a)
 }
 
 // outOfRetries is true after more retries than members, which cannot make progress.
-func (a *Apply) outOfRetries() bool { return a.Again >= len(a.State.Members) }
+func outOfRetries(a *Apply) bool { return a.Again >= len(a.State.Members) }
 
 // endsWaiting reports whether an apply that has started can do no more, and has neither failed nor finished.
-func (a *Apply) endsWaiting() bool {
+func endsWaiting(a *Apply) bool {
 	passes := a.Passes()
 	result, _ := passes.Done()
 	return result == run.ResultWaiting || passes.Complete() && slices.ContainsFunc(a.Gates.componentGates(), isClosed)
 }
 
-func (a *Apply) hasUnknown() bool {
+func hasUnknown(a *Apply) bool {
 	passes := a.Passes()
 	for name := range a.State.Members {
 		if passes.Member(name).Status == run.Unknown {
@@ -57,7 +57,7 @@ func (a *Apply) hasUnknown() bool {
 }
 
 // applyRecord describes the apply for the ledger.
-func (a *Apply) applyRecord(snap *ledger.Snapshot, via, timestamp string) record.Apply {
+func applyRecord(a *Apply, snap *ledger.Snapshot, via, timestamp string) record.Apply {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.Commit, Base: a.Base, Digest: a.digest(),
 		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp, Central: a.Policy.Env.Central,

@@ -28,10 +28,10 @@ func (g GatedPlan) line(rule project.ApprovalRule) report.Line {
 }
 
 // LineAt returns the line that approves the plan at one of an apply's gates.
-func LineAt(a *Apply, g GatedPlan) report.Line { return g.line(a.approvalRule(g.Op, g.Name)) }
+func LineAt(a *Apply, g GatedPlan) report.Line { return g.line(a.ApprovalRule(g.Op, g.Name)) }
 
-// approvalRule returns the quorum and signature rule of one of the apply's gates.
-func (a *Apply) approvalRule(op, name string) project.ApprovalRule {
+// ApprovalRule returns the quorum and signature rule of one of the apply's gates.
+func (a *Apply) ApprovalRule(op, name string) project.ApprovalRule {
 	if a.Release != nil && a.Release.gates.Binds != nil {
 		return a.Release.gates.Question(op, name, digest.Digest{}, "").Query.Rule
 	}

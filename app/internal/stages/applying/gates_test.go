@@ -46,7 +46,7 @@ func answered(t *testing.T, g applygates.Gate, release, open bool) *Apply {
 	given := answerOf(r, q, guards.Outcome{Verdict: v})
 	store(a, given)
 	if g.Kind == applygates.Main && !open {
-		a.refuseAt(given.closure(), cover.Report{})
+		refuseAt(a, given.closure(), cover.Report{})
 	}
 
 	data, err := json.Marshal(a)
@@ -100,8 +100,8 @@ func checkListed(t *testing.T, a *Apply, want applygates.Gate, state applygates.
 		t.Errorf("gates (-want +got):\n%s", diff)
 	}
 	waits := len(ClosedGates(a)) > 0
-	if a.Release != nil {
-		waits = len(a.ShutGates()) > 0
+	if a.Release != nil && want.Component != "" {
+		waits = a.Gates.AnswerFor(want.Component) != nil
 	}
 	if waits != (state == applygates.Closed) {
 		t.Errorf("the apply waits: %v", waits)

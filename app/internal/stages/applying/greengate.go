@@ -25,7 +25,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 		a.setCover(g.outcome.Cover)
 	}
 	if g.State != applygates.Open {
-		a.refuseAt(g.closure(), covered)
+		refuseAt(a, g.closure(), covered)
 		return nil
 	}
 	a.State, err = a.newState(a.Set, g.Approval.Digest) // the records name the digest that was approved
@@ -46,7 +46,7 @@ func (rn *runner) nothingToApply(ctx context.Context) error {
 	a.endAs(report.Nothing, "nothing to apply")
 	// The rest of a commit may have been in an older apply, which has ended since.
 	if len(Confirmed(a)) > 0 || rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0 {
-		a.endAsApplied()
+		endAsApplied(a)
 	}
 	return nil
 }

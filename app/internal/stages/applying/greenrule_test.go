@@ -37,7 +37,7 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	if v.Code != gate.CodeUnrecorded {
 		t.Errorf("code %q, want %q", v.Code, gate.CodeUnrecorded)
 	}
-	a.refuseAt(applygates.Closure{Verdict: v}, cover.Report{})
+	refuseAt(a, applygates.Closure{Verdict: v}, cover.Report{})
 	writeReport(a)
 	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so any approver could be an author; " +
 		"chant ci run record with --forge writes it. Then run the apply again."

@@ -28,7 +28,7 @@ func (rn *runner) readHistory(ctx context.Context) error {
 	if err := rn.readMerges(ctx, rn.snap); err != nil || a.path() != rootstate.GreenApply {
 		return err
 	}
-	return errors.Join(a.tracePast(ctx, rn.session, rn.snap, rn.target, rn.approved), a.findHotfixes(rn.approved))
+	return errors.Join(tracePast(ctx, a, rn.session, rn.snap, rn.target, rn.approved), findHotfixes(a, rn.approved))
 }
 
 // readAttempts fetches the ledger, and finds out what became of the steps whose end nobody saw.
@@ -37,7 +37,7 @@ func (rn *runner) readAttempts(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return errors.Join(rn.apply.noteConfirmed(rn.snap), rn.apply.readUnended(rn.snap))
+	return errors.Join(noteConfirmed(rn.apply, rn.snap), readUnended(rn.apply, rn.snap))
 }
 
 // listMerges reads the merges of an apply that cannot start, so that their pull requests show why.
@@ -60,14 +60,14 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 		return err
 	}
 	a.setMerges(commits, records)
-	if err := a.readNotRun(snap); err != nil {
+	if err := readNotRun(a, snap); err != nil {
 		return err
 	}
 	a.EarlierApprovals, err = a.records(snap).CountAtGates(a.Scope())
 	if err != nil {
 		return err
 	}
-	if err := a.readHolds(snap, rn.in, rn.target, rn.Now()); err != nil {
+	if err := readHolds(a, snap, rn.in, rn.target, rn.Now()); err != nil {
 		return err
 	}
 	var fresh cover.Side
@@ -77,18 +77,18 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	rn.approved, err = rn.asker().approvals().Plans(ctx, snap, fresh)
 	for _, p := range rn.approved {
 		if p.Revoked && !p.AtGate {
-			a.setInvalid(*a.mergeAt(p.Commit), p.Invalid)
+			a.setInvalid(*a.MergeAt(p.Commit), p.Invalid)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return a.readQuorum(ctx, rn.asker().approvals(), snap, rn.approved)
+	return readQuorum(ctx, a, rn.asker().approvals(), snap, rn.approved)
 }
 
 // tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.
-func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
-	a.revoked, err = a.readRevoked(now)
+func tracePast(ctx context.Context, a *Apply, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
+	a.revoked, err = readRevoked(a, now)
 	if err != nil {
 		return err
 	}
@@ -97,12 +97,12 @@ func (a *Apply) tracePast(ctx context.Context, session *planning.Session, now *l
 		Line: t.line, Earlier: t.earlier, Wait: t.Policy.Env.Wait, Now: session.Now(),
 		Planned: a.facts(), Span: a.span(), Approved: approved, Revoked: a.revoked,
 	}.Read(ctx)
-	a.noteHistories()
+	noteHistories(a)
 	return err
 }
 
 // noteHistories adds the dropped merges to the warnings, and stores the idle ones with the apply.
-func (a *Apply) noteHistories() {
+func noteHistories(a *Apply) {
 	a.States.Idle = maps.Clone(a.States.Idle)
 	for _, id := range a.identities {
 		h, planned := a.past.Histories[id.Name]
@@ -135,7 +135,7 @@ func (a *Apply) idle() map[string]record.Idle {
 }
 
 // readNotRun brings the idle merges up to date with the range and with revocations.
-func (a *Apply) readNotRun(snap *ledger.Snapshot) (err error) {
+func readNotRun(a *Apply, snap *ledger.Snapshot) (err error) {
 	switch {
 	case a.Correction != nil: // its commit is deployed
 		a.Correction.Idle, err = a.records(snap).NotRun(rootstate.Span{Idle: a.idle()})
@@ -146,7 +146,7 @@ func (a *Apply) readNotRun(snap *ledger.Snapshot) (err error) {
 }
 
 // readRevoked returns the unapplied and idle merges whose pull request was last revoked, not approved.
-func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocation, error) {
+func readRevoked(a *Apply, snap *ledger.Snapshot) (map[string]rootstate.Revocation, error) {
 	if a.Release != nil && !a.Release.AppliesOnMerge { // approvals of merges mean nothing there
 		return map[string]rootstate.Revocation{}, nil
 	}
@@ -154,8 +154,8 @@ func (a *Apply) readRevoked(snap *ledger.Snapshot) (map[string]rootstate.Revocat
 }
 
 // revokedSince names a merge of some members that was revoked after the apply was decided, or returns "".
-func (a *Apply) revokedSince(snap *ledger.Snapshot, members []string) (string, error) {
-	revoked, err := a.readRevoked(snap)
+func revokedSince(a *Apply, snap *ledger.Snapshot, members []string) (string, error) {
+	revoked, err := readRevoked(a, snap)
 	included := a.span()
 	for _, m := range included.ReliedOn(members) {
 		if r := revoked[m.Commit]; r != a.revoked[m.Commit] && r.By != "" {

@@ -11,7 +11,7 @@ import (
 func (a *Apply) isHole(member string) bool { return a.Set.Members[member].IsHole() }
 
 // withoutHoles also leaves out a reader that was a hole when it was approved. It gets the round that its approver was told of.
-func (a *Apply) withoutHoles(r cover.Report) cover.Report {
+func withoutHoles(a *Apply, r cover.Report) cover.Report {
 	wasHole := map[string]bool{}
 	for _, v := range r.Members {
 		wasHole[v.Member] = v.Code == cover.CodeIncomplete && planning.IsOverlaid(a.Set.Members[v.Member])
@@ -34,7 +34,7 @@ func gatePlan(set *planning.PlanSet) *gate.Plan {
 }
 
 // uncoverReshaped removes the coverage of members whose real plan does not match their preview.
-func (a *Apply) uncoverReshaped(r cover.Report, set *planning.PlanSet) cover.Report {
+func uncoverReshaped(a *Apply, r cover.Report, set *planning.PlanSet) cover.Report {
 	for i, v := range r.Members {
 		if v.Status != cover.Covered || !a.Set.Members[v.Member].Previewed {
 			continue

@@ -29,8 +29,8 @@ func (a *Apply) hotfixPlan(component string) (*planning.PlanSet, error) {
 	return a.Set.Only(a.Set.WithGroups(members))
 }
 
-// hotfixWith returns the hotfixPlan that has a digest, or nil.
-func (a *Apply) hotfixWith(d digest.Digest) *planning.PlanSet {
+// HotfixWith returns the hotfixPlan that has a digest, or nil.
+func (a *Apply) HotfixWith(d digest.Digest) *planning.PlanSet {
 	if a.Set == nil {
 		return nil
 	}
@@ -43,9 +43,9 @@ func (a *Apply) hotfixWith(d digest.Digest) *planning.PlanSet {
 }
 
 // findHotfixes notes the members whose present plan is approved at a hotfix gate.
-func (a *Apply) findHotfixes(approved []cover.Merge) error {
+func findHotfixes(a *Apply, approved []cover.Merge) error {
 	a.hotfixes = map[string][]*cover.Merge{}
-	if err := a.findHotfixQuorums(); err != nil {
+	if err := findHotfixQuorums(a); err != nil {
 		return err
 	}
 	for i, p := range approved {
@@ -78,7 +78,7 @@ func (a *Apply) findHotfixes(approved []cover.Merge) error {
 }
 
 // findHotfixQuorums is findHotfixes for people who approved one plan at the hotfix gates of different commits.
-func (a *Apply) findHotfixQuorums() error {
+func findHotfixQuorums(a *Apply) error {
 	for _, component := range a.Set.Selection.Order() {
 		name := project.HotfixGate(a.Policy.Env.Gate, component)
 		votes := a.quorum.Votes.Where(func(v rootstate.Vote) bool { return v.Gate == name })
@@ -106,7 +106,7 @@ func (a *Apply) findHotfixQuorums() error {
 }
 
 // relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
-func (a *Apply) relyOnHotfixes() {
+func relyOnHotfixes(a *Apply) {
 	r := cover.Report{Also: a.hotfixes}
 	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
 		if a.Stops[name].Cause == "" {
@@ -122,8 +122,8 @@ func (a *Apply) relyOnHotfixes() {
 }
 
 // hotfixRequests returns the gates at which the plans that wait for an earlier environment can be approved as hotfixes.
-func (a *Apply) hotfixRequests() (requests []request, _ error) {
-	for _, component := range a.waitingComponents() {
+func hotfixRequests(a *Apply) (requests []request, _ error) {
+	for _, component := range waitingComponents(a) {
 		set, err := a.hotfixPlan(component)
 		if err != nil {
 			return nil, err
@@ -135,7 +135,7 @@ func (a *Apply) hotfixRequests() (requests []request, _ error) {
 }
 
 // waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.
-func (a *Apply) waitingComponents() (components []string) {
+func waitingComponents(a *Apply) (components []string) {
 	var members []string
 	for _, m := range a.Merges {
 		members = append(members, m.Changed...)

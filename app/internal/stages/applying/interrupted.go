@@ -34,7 +34,7 @@ func onceOnly(set *planning.PlanSet) map[string]bool {
 }
 
 // readUnended reads what the ledger knows of steps that have not ended.
-func (a *Apply) readUnended(snap *ledger.Snapshot) error {
+func readUnended(a *Apply, snap *ledger.Snapshot) error {
 	if len(a.Holds.Running) == 0 {
 		return nil
 	}
@@ -43,10 +43,10 @@ func (a *Apply) readUnended(snap *ledger.Snapshot) error {
 		return err
 	}
 	a.unlocked = groups.Released
-	return a.reportMayExist(snap)
+	return reportMayExist(a, snap)
 }
 
-func (a *Apply) plannedCreates(snap *ledger.Snapshot, step record.Running) (addresses []string, _ error) {
+func plannedCreates(a *Apply, snap *ledger.Snapshot, step record.Running) (addresses []string, _ error) {
 	recorded, err := repository.ReadRunChanges(snap, a.Prefix, a.Policy.Env.Name, step.Commit, step.Token)
 	for _, root := range recorded.Roots {
 		for _, r := range root.Resources {

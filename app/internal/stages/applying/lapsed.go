@@ -26,7 +26,7 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	shown.Included = slices.Clone(a.Included)
 	now := &shown
 	approvals := asker{st, site, now}.approvals()
-	plans, err := approvals.Recheck(ctx, snap, now.countedFor(of))
+	plans, err := approvals.Recheck(ctx, snap, countedFor(now, of))
 	if err != nil {
 		return a, err
 	}
@@ -44,13 +44,13 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	for _, p := range plans {
 		sides = append(sides, p.Side)
 		if p.Revoked && !p.AtGate {
-			now.setInvalid(*now.mergeAt(p.Commit), p.Invalid)
+			now.setInvalid(*now.MergeAt(p.Commit), p.Invalid)
 		}
 	}
-	if err := now.readQuorum(ctx, approvals, snap, plans); err != nil {
+	if err := readQuorum(ctx, now, approvals, snap, plans); err != nil {
 		return a, err
 	}
-	now.uncover(now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
+	withdrawCover(now, now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
 	shown.Report.Green = new(*a.Report.Green)
 	writeReport(now)
 	return now, nil
@@ -59,7 +59,7 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 func hasLapsed(plan cover.Merge) bool { return plan.Revoked || len(plan.Lacks) > 0 }
 
 // countedFor selects the keys of the approved plans that the run found valid, and that concern a merge's roots.
-func (a *Apply) countedFor(of record.Merge) func(key string) bool {
+func countedFor(a *Apply, of record.Merge) func(key string) bool {
 	included := a.span()
 	roots := slices.DeleteFunc(slices.Clone(a.Members), func(root string) bool { return !included.Carries(of, root) })
 	keys := map[string]bool{}
@@ -77,8 +77,8 @@ func (a *Apply) countedFor(of record.Merge) func(key string) bool {
 	}
 }
 
-// uncover gives the members that had approvals and have not applied their present verdict, if they are uncovered.
-func (a *Apply) uncover(now cover.Report) {
+// withdrawCover gives the members that had approvals and have not applied their present verdict, if they are uncovered.
+func withdrawCover(a *Apply, now cover.Report) {
 	rows := slices.Clone(a.Cover)
 	for _, row := range coverRows(now) {
 		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // its reason counts them

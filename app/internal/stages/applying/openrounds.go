@@ -16,7 +16,7 @@ import (
 func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet, covered cover.Report, opened []Opened) ([]Opened, error) {
 	opened = slices.Clone(opened)
 	for i, v := range covered.Members {
-		p := ex.apply.lastLaterPass(v.Member)
+		p := lastLaterPass(ex.apply, v.Member)
 		if v.Status != cover.Uncovered || p == nil || !p.leftInRound(v.Member, set) {
 			continue
 		}
@@ -33,7 +33,7 @@ func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, s
 }
 
 // lastLaterPass returns the newest pass after a main one that has a member, in this apply or the previous one.
-func (a *Apply) lastLaterPass(member string) *Pass {
+func lastLaterPass(a *Apply, member string) *Pass {
 	for _, p := range slices.Backward(slices.Concat(a.earlierPasses, a.Later)) {
 		if p.State.Members[member] != nil {
 			return p

@@ -91,19 +91,19 @@ func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Tim
 		if slices.Equal(end.Reserved, env.ReservedBy(a.Token)) {
 			return nil, nil
 		}
-		return a.recordPart(snap, env, end)
+		return recordPart(a, snap, env, end)
 	})))
 }
 
 // endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
-func (a *Apply) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
+func endBeside(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	a.Gates = a.Gates.Without(isClosedRootGate)
 	a.handedOver = true
 	a.lastReserved = env.ReservedBy(a.Token)
 	if !env.CanHandOver(a.Token) { // it is recorded already
 		return nil, nil
 	}
-	return a.recordPart(snap, env, end)
+	return recordPart(a, snap, env, end)
 }
 
 // HandedOver reports whether an apply that has just ended was followed by a newer one.
@@ -172,12 +172,12 @@ func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootst
 }
 
 // isQueued reports whether every selected member waits for another apply.
-func (a *Apply) isQueued() bool {
+func isQueued(a *Apply) bool {
 	return HasBusy(a) && !slices.ContainsFunc(slices.Collect(maps.Keys(a.Set.Members)), func(name string) bool { return !a.Stops[name].Busy() })
 }
 
 // mayBeOfOthers returns a function that reports whether another apply may be changing a member.
-func (a *Apply) mayBeOfOthers() func(member string) bool {
+func mayBeOfOthers(a *Apply) func(member string) bool {
 	own := Reserved(a)
 	for _, name := range own {
 		own = lists.Union(own, a.Upstream[name])

@@ -151,7 +151,7 @@ func (ex *execution) passes(ctx context.Context) error {
 
 // checkPass returns why an approval of the pass is no longer valid, or "".
 func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (string, error) {
-	if revoked, err := ex.apply.revokedSince(snap, ex.unfinished()); err != nil || revoked != "" {
+	if revoked, err := revokedSince(ex.apply, snap, ex.unfinished()); err != nil || revoked != "" {
 		return revoked, err
 	}
 	return ex.checkPassBy(ctx, ex.asker(), snap)

@@ -22,11 +22,11 @@ func (rn *runner) plan(ctx context.Context) error {
 	switch {
 	case a.endedEarly:
 		err := rn.listMerges(ctx)
-		a.stopMembers(rn.Now())
+		stopMembers(a, rn.Now())
 		return err
-	case a.isQueued():
-		a.inheritErrors(rn.in)
-		a.endAs(report.Waiting, a.reportStops())
+	case isQueued(a):
+		inheritErrors(a, rn.in)
+		a.endAs(report.Waiting, reportStops(a))
 		return rn.listMerges(ctx)
 	}
 	rn.withdraw = withdraw
@@ -69,7 +69,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(a.followRoots(ctx, rn.in, rn.session, left), a.leaveOutFrozen()); err != nil {
+	if err := errors.Join(followRoots(ctx, a, rn.in, rn.session, left), leaveOutFrozen(a)); err != nil {
 		return err
 	}
 	if err := reportPlan(a); err != nil {
@@ -80,7 +80,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	if len(a.Set.Members) == 0 {
 		a.Status = report.Nothing
 	}
-	a.followRecord(a.Stopped)
+	followRecord(a, a.Stopped)
 	a.Before.mark(a.Set)
 	a.strategy().afterPlan(a)
 	return nil
@@ -105,8 +105,8 @@ func (rn *runner) planMembers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plan.Applied = a.appliedBefore(rn.in.Resume)
-	plan.Passed = a.passedBefore()
+	plan.Applied = appliedBefore(a, rn.in.Resume)
+	plan.Passed = passedBefore(a)
 	planning.LeaveOut(&plan, busy)
 	a.Set, err = planning.PlanMembers(ctx, rn.Stage, plan)
 	if err != nil {
@@ -123,7 +123,7 @@ func (rn *runner) checkOut(ctx context.Context, dir string) (err error) {
 	in := rn.in
 	rn.session, err = planning.SessionAt(ctx, rn.Stage, a.Commit, in.Member, dir, planning.PlanInput{
 		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Base, Head: a.Commit, Tried: a.Tried, States: a.States,
-		Ahead: a.Ahead, Unfinished: a.unfinishedMembers(), Components: a.Correction.components(), Roots: a.Correction.addresses(),
+		Ahead: a.Ahead, Unfinished: unfinishedMembers(a), Components: a.Correction.components(), Roots: a.Correction.addresses(),
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})
 	if err != nil {

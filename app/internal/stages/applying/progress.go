@@ -26,7 +26,7 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 
 // followRoots brings the records up to date with renamed or left-out roots, and renamed environments. It stores
 // them at once, so that notes and other runs know the new names too.
-func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
+func followRoots(ctx context.Context, a *Apply, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		for _, name := range session.Scope.Former {
 			former, err := repository.ReadEnv(snap, a.Prefix, name)
@@ -60,12 +60,12 @@ func (a *Apply) followRoots(ctx context.Context, in ApplyInput, session *plannin
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if a.trackSteps(env); env.Owns(a.Token) || env.Continues(a.Token) {
-			return a.changesFiles(snap, starting)
+		if trackSteps(a, env); env.Owns(a.Token) || env.Continues(a.Token) {
+			return changesFiles(a, snap, starting)
 		}
 		attempt := record.Attempt{
 			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
-			StartedAt: gate.Timestamp(ex.Now()), Rounds: a.heldForRounds(), ApprovedBy: a.earlierApprovers(),
+			StartedAt: gate.Timestamp(ex.Now()), Rounds: heldForRounds(a), ApprovedBy: earlierApprovers(a),
 		}
 		switch err := env.Claim(a.path(), attempt, a.Follows, repository.SHAs(ex.line), ex.in.overlap.tokens()...); {
 		case errors.Is(err, record.ErrTaken):
@@ -73,7 +73,7 @@ func (ex *execution) claim(ctx context.Context) error {
 		case err != nil:
 			return nil, &repository.Refusal{Message: err.Error()}
 		}
-		return a.changesFiles(snap, starting)
+		return changesFiles(a, snap, starting)
 	})))
 }
 
@@ -81,8 +81,8 @@ func (ex *execution) claim(ctx context.Context) error {
 func (ex *execution) storePause(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		a.untrackSteps(env)
-		return a.changesFiles(snap, paused)
+		untrackSteps(a, env)
+		return changesFiles(a, snap, paused)
 	})))
 }
 
@@ -94,7 +94,7 @@ func (rn *runner) recordStops(ctx context.Context) error {
 	}
 	return repository.Pushed(rn.in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
-		_, confirmed, err := a.confirm(snap)
+		_, confirmed, err := confirmUnknown(a, snap)
 		return confirmed, err
 	})))
 }
@@ -111,43 +111,43 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		end.Cancelled = cancelled.Error()
 	}
 	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if a.untrackSteps(env); env.Continues(a.Token) {
-			return a.endBeside(snap, env, end)
+		if untrackSteps(a, env); env.Continues(a.Token) {
+			return endBeside(a, snap, env, end)
 		}
 		if !env.Owns(a.Token) {
 			return nil, nil
 		}
 		if a.byComponents() {
-			env.Attempt.Rounds = a.heldForRounds()
+			env.Attempt.Rounds = heldForRounds(a)
 		}
 		if complete {
-			return a.changesFiles(snap, ended)
+			return changesFiles(a, snap, ended)
 		}
-		env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, a.usedApprovers()), a.passed()
-		return a.recordPart(snap, env, end)
+		env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, usedApprovers(a)), passedCommands(a)
+		return recordPart(a, snap, env, end)
 	})))
 }
 
 // recordPart records how far an apply has got with its own members, without counting its commit as applied.
-func (a *Apply) recordPart(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
+func recordPart(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	facts := a.facts()
 	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
 	env.After(facts, end)
 	part, err := a.strategy().partFiles(a, snap, finished, behind, end.EndedAt)
 	if end.Cancelled == "" {
-		a.reportCancelledSteps(env.Holds.Stopped)
+		reportCancelledSteps(a, env.Holds.Stopped)
 	}
 	at := ended
 	if len(end.Reserved) > 0 {
 		at = starting
 	}
-	changes, changesErr := a.changesFiles(snap, at)
+	changes, changesErr := changesFiles(a, snap, at)
 	return append(part, changes...), errors.Join(err, changesErr)
 }
 
 // planFiles returns the files of the plan that an apply record names.
-func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, error) {
+func planFiles(a *Apply, snap *ledger.Snapshot, via string) ([]ledger.File, error) {
 	if via == record.ViaNothing || len(a.Set.Members) == 0 {
 		return nil, nil
 	}
@@ -164,17 +164,17 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 	if err != nil {
 		return err
 	}
-	done := a.applyRecord(known, via, end.EndedAt)
+	done := applyRecord(a, known, via, end.EndedAt)
 	end.Record = &done
 	if via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
 	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if a.untrackSteps(env); env.Continues(a.Token) { // a newer commit has started, whose record follows
-			return a.endBeside(snap, env, a.end(st.Now()))
+		if untrackSteps(a, env); env.Continues(a.Token) { // a newer commit has started, whose record follows
+			return endBeside(a, snap, env, a.end(st.Now()))
 		}
-		files, err := a.recordFiles(snap, done, *env)
-		changes, changesErr := a.changesFiles(snap, ended)
+		files, err := recordFiles(a, snap, done, *env)
+		changes, changesErr := changesFiles(a, snap, ended)
 		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
 			env.Ran(end.Ran)
 			return changes, err
@@ -183,18 +183,18 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			return nil, &repository.Refusal{Message: err.Error()}
 		}
 		env.After(a.facts(), end)
-		plan, err := a.planFiles(known, via)
+		plan, err := planFiles(a, known, via)
 		return slices.Concat(files, changes, plan), err
 	})))
 }
 
 // recordFiles returns the file that records an apply or a correction, or none if the ledger has it.
-func (a *Apply) recordFiles(snap *ledger.Snapshot, done record.Apply, env rootstate.Env) ([]ledger.File, error) {
+func recordFiles(a *Apply, snap *ledger.Snapshot, done record.Apply, env rootstate.Env) ([]ledger.File, error) {
 	switch {
 	case a.Correction.repair() != nil: // its request has the result
 		return nil, nil
 	case a.Correction != nil:
-		return a.correctionFiles(snap, done)
+		return correctionFiles(a, snap, done)
 	case env.IsApplied(done.Commit):
 		return nil, nil
 	}

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -130,14 +133,14 @@ func (p *promoter) planRelease(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := p.apply.releaseLost(ctx, p.in, &p.target, p.Now()); err != nil {
+	if err := releaseLost(ctx, p.apply, p.in, &p.target, p.Now()); err != nil {
 		return err
 	}
 	if err := p.planTarget(ctx); err != nil {
 		return err
 	}
 	if p.apply.endedEarly {
-		return repository.Refusef("%s", p.apply.planFailure())
+		return repository.Refusef("%s", planFailure(p.apply))
 	}
 	return nil
 }
@@ -164,11 +167,11 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 		return err
 	}
 	a.setMerges(commits, records)
-	a.heldBefore()
+	recallHeld(a)
 	if err := p.checkMerges(ctx); err != nil {
 		return err
 	}
-	a.printRelease(p.session)
+	printRelease(a, p.session)
 	return nil
 }
 
@@ -246,7 +249,7 @@ func (p *promoter) traceRelease(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return p.apply.tracePast(ctx, p.session, snap, t, p.onMerge)
+	return tracePast(ctx, p.apply, p.session, snap, t, p.onMerge)
 }
 
 // refuseRevoked refuses a release with a revoked merge that nobody has approved since.
@@ -264,4 +267,27 @@ func (p *promoter) refuseRevoked(ctx context.Context) error {
 		return repository.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)
 	}
 	return err
+}
+
+// printRelease prints the release's contents.
+func printRelease(a *Apply, session *planning.Session) {
+	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Commit, a.Policy.Env.Name, a.Base))
+	for _, m := range a.Included {
+		switch {
+		case m.PR == nil:
+			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
+		case m.Invalid != "":
+			session.Progress(fmt.Sprintf("  %s, #%d, not approved: %s", project.Short(m.Commit), *m.PR, m.Invalid))
+		case len(m.ApprovedBy) > 0:
+			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
+		default:
+			session.Progress(fmt.Sprintf("  %s, #%d", project.Short(m.Commit), *m.PR))
+		}
+	}
+	for i, wave := range a.Set.Selection.Waves {
+		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
+	}
+	if !a.digest().IsZero() {
+		session.Progress(fmt.Sprintf("plan: %s", a.digest()))
+	}
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// heldBefore returns members that an earlier promote held for a round and that still have changes.
-func (a *Apply) heldBefore() {
+// recallHeld returns members that an earlier promote held for a round and that still have changes.
+func recallHeld(a *Apply) {
 	nothing := a.Set.Nothing()
 	for name := range a.Release.Rounds {
 		if a.Set.Members[name] == nil || nothing[name] {
@@ -28,7 +28,7 @@ func (a *Apply) heldBefore() {
 }
 
 // holdForRounds holds back what only a round may apply.
-func (a *Apply) holdForRounds() error {
+func holdForRounds(a *Apply) error {
 	for _, name := range a.State.Order {
 		if _, held := a.Before.Held[name]; !held || a.State.Members[name].Status != run.Pending {
 			continue
@@ -43,9 +43,9 @@ func (a *Apply) holdForRounds() error {
 // byComponents reports whether the release has only component gates.
 func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Gate == "" }
 
-// allowed authorises members without a release-wide gate; their own gates are checked when they
+// coverInRelease authorises members without a release-wide gate; their own gates are checked when they
 // start. A held member still needs its round, if there is any gate.
-func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
+func coverInRelease(a *Apply, set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
 	for _, m := range set.Document.Members {
@@ -54,7 +54,7 @@ func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 		switch {
 		case nothing[m.Member]:
 			v.Status = cover.NothingToDo
-		case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:
+		case held && !hasOpenRound(a, m.Member) && len(roundGate(a, m.Member)) > 0:
 			v.Status, v.Reason = cover.Uncovered, "it was held back for a round"
 		}
 		r.Members = append(r.Members, v)
@@ -62,14 +62,14 @@ func (a *Apply) allowed(set *planning.PlanSet) cover.Report {
 	return r
 }
 
-// isOpened reports whether the member's round opened in this apply.
-func (a *Apply) isOpened(member string) bool {
+// hasOpenRound reports whether the member's round opened in this apply.
+func hasOpenRound(a *Apply, member string) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return a.gateState(p) == applygates.Open && p.Set.Members[member] != nil })
 }
 
 // roundGate returns the base gate of a member's round: the preceding gate in its component, or else
 // the release's first, if any.
-func (a *Apply) roundGate(member string) []stepref.Ref {
+func roundGate(a *Apply, member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	var own []stepref.Ref
 	for _, g := range gatesIn(a.components[m.Component]) {
@@ -90,7 +90,7 @@ func (a *Apply) roundGate(member string) []stepref.Ref {
 
 // waitingElsewhere returns the members that wait at a component gate or requested round, and their
 // dependents.
-func (a *Apply) waitingElsewhere(passes run.Passes) []string {
+func waitingElsewhere(a *Apply, passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {
 		asked := slices.ContainsFunc(a.Later, func(p *Pass) bool { return a.gateState(p) == applygates.Closed && p.Set.Members[name] != nil })
@@ -101,8 +101,8 @@ func (a *Apply) waitingElsewhere(passes run.Passes) []string {
 	return a.Set.WithDependents(passes, names)
 }
 
-// atGates returns the members that wait at a component gate, and their dependents.
-func (a *Apply) atGates(passes run.Passes) []string {
+// waitingAtGates returns the members that wait at a component gate, and their dependents.
+func waitingAtGates(a *Apply, passes run.Passes) []string {
 	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !slices.Contains(a.AtGate, name) })
 	return a.Set.WithDependents(passes, names)
 }
@@ -116,7 +116,7 @@ func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *pl
 	}
 	byGate, order := map[Opened][]string{}, []Opened{}
 	for _, u := range set.Units {
-		g := a.roundGate(u.Member)[0]
+		g := roundGate(a, u.Member)[0]
 		at := Opened{Op: g.Component.Name, Base: g.Step().Gate.Name}
 		if byGate[at] == nil {
 			order = append(order, at)
@@ -138,7 +138,7 @@ func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *pl
 		if err != nil {
 			return nil, err
 		}
-		if p, err := ex.startRound(ctx, part, at, a.roundAt(at, mine)); err != nil || p != nil {
+		if p, err := ex.startRound(ctx, part, at, roundAt(a, at, mine)); err != nil || p != nil {
 			return p, err
 		}
 	}
@@ -147,7 +147,7 @@ func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *pl
 
 // roundAt returns the next round number at a gate. It reuses a pending number, but never one that
 // opened.
-func (a *Apply) roundAt(at Opened, members []string) int {
+func roundAt(a *Apply, at Opened, members []string) int {
 	n := 2
 	for _, name := range members {
 		n = max(n, a.Release.Rounds[name])
@@ -161,7 +161,7 @@ func (a *Apply) roundAt(at Opened, members []string) int {
 }
 
 // heldForRounds returns the members that need a round, with its number.
-func (a *Apply) heldForRounds() map[string]int {
+func heldForRounds(a *Apply) map[string]int {
 	if !a.byComponents() {
 		return nil
 	}
@@ -172,7 +172,7 @@ func (a *Apply) heldForRounds() map[string]int {
 	passes := a.Passes()
 	for _, name := range a.State.Order {
 		hole, moved := a.isHole(name), len(passes.Member(name).Reads) > 0
-		if _, known := pending[name]; !known && (hole || moved) && len(a.roundGate(name)) > 0 {
+		if _, known := pending[name]; !known && (hole || moved) && len(roundGate(a, name)) > 0 {
 			pending[name] = 0
 		}
 	}

@@ -50,7 +50,7 @@ func TestRoundUsesThePrecedingGate(t *testing.T) {
 	})
 	got := map[string]string{}
 	for name := range a.Set.Members {
-		for _, g := range a.roundGate(name) {
+		for _, g := range roundGate(a, name) {
 			got[name] = g.Component.Name + " " + g.Step().Gate.Name
 		}
 	}
@@ -59,7 +59,7 @@ func TestRoundUsesThePrecedingGate(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	free := released(t, [][]string{{"net"}}, map[string][]string{"net": {"root"}})
-	if g := free.roundGate("net"); g != nil {
+	if g := roundGate(free, "net"); g != nil {
 		t.Errorf("a release without a gate asks %v", g)
 	}
 }
@@ -72,7 +72,7 @@ func TestAttemptStoresPendingRounds(t *testing.T) {
 	})
 	a.Set.Members["app"].Unknown = []project.Read{{Component: "net", Output: "cidr"}}
 	a.Release.Rounds = map[string]int{"late": 3, "net": 2}
-	if diff := cmp.Diff(map[string]int{"app": 0, "late": 3, "net": 2}, a.heldForRounds()); diff != "" {
+	if diff := cmp.Diff(map[string]int{"app": 0, "late": 3, "net": 2}, heldForRounds(a)); diff != "" {
 		t.Errorf("before anything ran (-want +got):\n%s", diff)
 	}
 	a.State.Members["net"].Status = run.NoChanges
@@ -85,18 +85,18 @@ func TestAttemptStoresPendingRounds(t *testing.T) {
 	waiting.State = run.State{Order: []string{"app"}, Members: map[string]*run.MemberState{"app": {Member: "app", Status: run.Held}}}
 	a.Later = []*Pass{waiting}
 	a.Gates = GateList{{Gate: applygates.Gate{Kind: applygates.Round, Op: "web", Base: "go-live", State: applygates.Closed}, Later: 1}}
-	if diff := cmp.Diff(map[string]int{"app": 4, "late": 3, "shop": 0}, a.heldForRounds()); diff != "" {
+	if diff := cmp.Diff(map[string]int{"app": 4, "late": 3, "shop": 0}, heldForRounds(a)); diff != "" {
 		t.Errorf("while a round waits (-want +got):\n%s", diff)
 	}
 	at := Opened{Op: "web", Base: "go-live"}
-	if n := a.roundAt(at, []string{"late"}); n != 3 {
+	if n := roundAt(a, at, []string{"late"}); n != 3 {
 		t.Errorf("late is asked for in round %d, want the 3 it was asked for in", n)
 	}
 	a.Gates[0].State = applygates.Open
-	if n := a.roundAt(at, []string{"late"}); n != 5 {
+	if n := roundAt(a, at, []string{"late"}); n != 5 {
 		t.Errorf("after round 4 comes round %d", n)
 	}
-	if n := a.roundAt(Opened{Op: "shop", Base: "go-live"}, []string{"shop"}); n != 2 {
+	if n := roundAt(a, Opened{Op: "shop", Base: "go-live"}, []string{"shop"}); n != 2 {
 		t.Errorf("the first round at another gate is %d", n)
 	}
 }
@@ -113,9 +113,9 @@ func TestRoundsHaveSeparateStatuses(t *testing.T) {
 		round := applygates.Gate{Kind: applygates.Round, Op: op, Name: at.Gate, Base: at.Base, Number: 2, State: applygates.Open}
 		a.Gates = append(a.Gates, AskedGate{Gate: round, Later: len(a.Later)})
 		g, _ := a.gateOf(p)
-		a.reportGate(g)
+		reportGate(a, g)
 	}
-	a.reportGates()
+	reportGates(a)
 	got := map[string]report.WaveStatus{}
 	for _, r := range a.Rounds {
 		got[r.Op] = r.Status

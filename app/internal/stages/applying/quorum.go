@@ -20,7 +20,7 @@ import (
 func votesKey(member string) string { return "votes for " + member }
 
 // readQuorum reads the approvals of single people, and notes the merges that older gates have approved.
-func (a *Apply) readQuorum(ctx context.Context, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
+func readQuorum(ctx context.Context, a *Apply, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
 	if a.Set == nil || a.Set.Document == nil {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (a *Apply) readQuorum(ctx context.Context, approvals history.Approvals, sna
 }
 
 // noteVotes stores the votes that count for each member that is uncovered, or covered by them.
-func (a *Apply) noteVotes(covered cover.Report) {
+func noteVotes(a *Apply, covered cover.Report) {
 	if len(a.quorum.Votes) == 0 {
 		return
 	}
@@ -68,7 +68,7 @@ func (a *Apply) voteKeys(members []string) (keys []string) {
 }
 
 // awaitingVotes returns the members of a gate's plan for which approvals of other plans can count.
-func (a *Apply) awaitingVotes(g GatedPlan) (members []string) {
+func awaitingVotes(a *Apply, g GatedPlan) (members []string) {
 	if g.Kind != applygates.Main && g.Kind != applygates.Root {
 		return nil
 	}
@@ -81,13 +81,13 @@ func (a *Apply) awaitingVotes(g GatedPlan) (members []string) {
 }
 
 // withVotes calls [applygates.WithVotes] with those of some valid votes that count at a gate.
-func (a *Apply) withVotes(v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
+func withVotes(a *Apply, v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
 	counting := map[string]rootstate.Votes{}
-	for _, member := range a.awaitingVotes(g) {
+	for _, member := range awaitingVotes(a, g) {
 		keys := a.voteKeys([]string{member})
 		counting[member] = valid.Where(func(vote rootstate.Vote) bool { return slices.Contains(keys, history.KeyOf(&vote.Merge)) })
 	}
-	return applygates.WithVotes(v, counting, max(1, a.approvalRule(g.Op, g.Name).MinApprovals))
+	return applygates.WithVotes(v, counting, max(1, a.ApprovalRule(g.Op, g.Name).MinApprovals))
 }
 
 // checkVotes returns why the votes that count no longer let their members apply, or "".
@@ -110,11 +110,11 @@ func (k asker) checkVotes(ctx context.Context, snap *ledger.Snapshot, counts fun
 			return "the approval at " + history.NameOfVote(key) + " is no longer valid", nil
 		}
 	}
-	return a.lacksQuorum(valid, approvals.Needed()), nil
+	return lacksQuorum(a, valid, approvals.Needed()), nil
 }
 
 // lacksQuorum names an unfinished member of the current pass whose votes do not suffice, or returns "".
-func (a *Apply) lacksQuorum(valid rootstate.Votes, needed int) string {
+func lacksQuorum(a *Apply, valid rootstate.Votes, needed int) string {
 	p := a.current()
 	for _, member := range p.State.Order {
 		own := valid.Where(func(v rootstate.Vote) bool { return slices.Contains(p.Covering[history.KeyOf(&v.Merge)], member) })

@@ -51,7 +51,7 @@ func (k asker) approvedAt(ctx context.Context, snap *ledger.Snapshot, at Opened,
 	if v, err = k.recheck(ctx, snap, at, set); err != nil || !v.Open {
 		return v, approved, err
 	}
-	approved, err = guards.SideUnder(a.approvalRule(a.opOf(at), at.Gate), snap, a.Prefix, *v.Basis)
+	approved, err = guards.SideUnder(a.ApprovalRule(a.opOf(at), at.Gate), snap, a.Prefix, *v.Basis)
 	approved.Attempted = a.attempted()
 	return v, approved, err
 }
@@ -123,7 +123,7 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
 	lines, err := guards.GateLines(snap, a.Prefix, g.Op)
 	k := asker{st, site, a}
-	keys := a.voteKeys(k.apply.awaitingVotes(g))
+	keys := a.voteKeys(awaitingVotes(k.apply, g))
 	if err != nil || len(keys) == 0 && !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
 		return gate.Verdict{Missing: g.Missing}, err
 	}
@@ -132,7 +132,7 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 		return v, err
 	}
 	votes, err := k.approvals().Votes(ctx, snap, keys, g.Plan.Side())
-	return k.apply.withVotes(v, g, votes), err
+	return withVotes(k.apply, v, g, votes), err
 }
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].

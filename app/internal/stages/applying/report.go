@@ -62,14 +62,24 @@ func (a *Apply) warnOfState(text string) {
 	a.Report.StateChanges = append(a.Report.StateChanges, text)
 }
 
-func (a *Apply) endAsUnplanned() {
+func endAsUnplanned(a *Apply) {
 	a.endAs(report.PlanFailed, report.PlanFailedMessage(a.Report.Members))
 }
 
 // endAsApplied ends an apply with nothing left to do as applied, for what earlier runs have done.
-func (a *Apply) endAsApplied() {
+func endAsApplied(a *Apply) {
 	a.endAs(report.Applied, "")
 	for i := range a.Report.Members {
 		a.Report.Members[i].Status = report.MemberApplied
 	}
+}
+
+// planFailure returns the plan failure that blocks the release.
+func planFailure(a *Apply) string {
+	for _, m := range a.Report.Members {
+		if m.Status == report.MemberPlanFailed {
+			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
+		}
+	}
+	return "planning failed, so nothing is released: " + a.Message
 }

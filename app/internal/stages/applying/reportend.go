@@ -3,33 +3,33 @@ package applying
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // conclude sets the report's final status.
-func (a *Apply) conclude() {
-	approveRoots := a.updateReport()
-	a.Message = a.endMessage(a.reportStops(), approveRoots)
-	a.Fresh = a.needsFresh() && !a.outOfRetries()
+func conclude(a *Apply) {
+	approveRoots := updateReport(a)
+	a.Message = endMessage(a, reportStops(a), approveRoots)
+	a.Fresh = needsFresh(a) && !outOfRetries(a)
 }
 
 // endMessage says why an apply that started has not finished. roots are the sentences about stopped roots.
-func (a *Apply) endMessage(roots ...string) string {
-	if a.needsFresh() && a.outOfRetries() {
-		return a.retryLimitReason()
+func endMessage(a *Apply, roots ...string) string {
+	if needsFresh(a) && outOfRetries(a) {
+		return retryLimitReason(a)
 	}
 	sentences := lists.Without(append([]string{a.Waits}, roots...), []string{""})
 	return cmp.Or(a.Passes().Halted(), strings.Join(sentences, " "))
 }
 
 // retryLimitReason returns why automatic retries stop.
-func (a *Apply) retryLimitReason() string {
+func retryLimitReason(a *Apply) string {
 	var why []string
 	passes := a.Passes()
 	for _, name := range a.State.Order {
@@ -55,13 +55,13 @@ func MarkCancelled(a *Apply, cancelled error) {
 		a.Status = report.Failed
 	}
 	a.Cancelled = cancelled.Error()
-	a.Message = a.withCancel(a.Message)
+	a.Message = withCancel(a, a.Message)
 	a.Report.Cancelled = a.Cancelled
 	writeReport(a)
 }
 
 // withCancel starts a message with who cancelled a server's run, once.
-func (a *Apply) withCancel(message string) string {
+func withCancel(a *Apply, message string) string {
 	if a.Cancelled == "" {
 		return message
 	}
@@ -70,16 +70,16 @@ func (a *Apply) withCancel(message string) string {
 
 // updateReport copies the current status of each member and gate into the report. It returns the message that
 // asks for the approval of waiting roots.
-func (a *Apply) updateReport() string {
+func updateReport(a *Apply) string {
 	a.Report.Take(a.Passes())
 	if status, done := report.StatusOf(a.Passes()); done {
 		a.Status = status
 	}
-	if a.endsWaiting() {
+	if endsWaiting(a) {
 		a.Status = report.Waiting
 	}
-	a.reportGroups()
-	return a.reportGates()
+	reportGroups(a)
+	return reportGates(a)
 }
 
 // SoFar returns the current report of a running apply.
@@ -87,7 +87,7 @@ func (a *Apply) SoFar() report.Report {
 	now := *a
 	now.Report.Members = slices.Clone(a.Report.Members)
 	now.Rounds = slices.Clone(a.Rounds)
-	now.updateReport()
+	updateReport(&now)
 	shown := &now.Report
 	shown.Status = a.Status
 	shown.Rounds = now.Rounds
@@ -96,7 +96,7 @@ func (a *Apply) SoFar() report.Report {
 }
 
 // reportGroups adds the group outcomes of all passes to the report.
-func (a *Apply) reportGroups() {
+func reportGroups(a *Apply) {
 	a.Report.Groups = nil
 	for _, p := range a.AllPasses() {
 		if p.Set == nil {
@@ -118,26 +118,46 @@ func (a *Apply) reportGroups() {
 	}
 }
 
-// AllWarnings returns the warnings of the apply and of the plans of all its passes, each once.
-func (a *Apply) AllWarnings() []string {
-	all := lists.Union(slices.Clone(a.Warnings), a.Report.Warnings)
-	for i, p := range a.AllPasses() {
-		if p.Set == nil {
-			continue
-		}
-		// A warning about a plan on mocks or stand-ins would seem to be about the real plan that replaced it.
-		details := p.Set.Details()
-		maps.DeleteFunc(details, func(name string, _ report.Details) bool {
-			return len(p.Set.Members[name].Unknown) > 0 && slices.ContainsFunc(a.Later[i:], func(later *Pass) bool { return later.Set != nil && later.Set.Members[name] != nil })
-		})
-		all = lists.Union(all, slices.Concat(p.Set.Warnings, report.Problems(details)))
-	}
-	return all
-}
-
 // cancel stops the members that have not started.
 func (a *Apply) cancel(reason string) {
 	a.Passes().Cancel(reason)
 	a.Waits = reason
 	a.Report.Cancelled = reason
+}
+
+// finishedNotices returns what later stories repeat of this run, as Changes.Notices. It is nil if no member has finished.
+func finishedNotices(a *Apply) map[string][]string {
+	finished := map[string]bool{}
+	for _, m := range a.Passes().Members() {
+		if m.Status == run.Applied || m.Status == run.NoChanges && a.Stops[m.Member].Cause == "" {
+			finished[m.Member] = true
+		}
+	}
+	if len(finished) == 0 {
+		return nil
+	}
+	notices := map[string][]string{}
+	for _, text := range a.Report.StateChanges {
+		if member := a.Report.SubjectOf(text); member == "" || finished[member] {
+			notices[member] = append(notices[member], redact.Text(text))
+		}
+	}
+	return notices
+}
+
+// MessageWithoutStops is the message of an apply that has stopped roots, without the sentences about them.
+func MessageWithoutStops(a *Apply) string {
+	if a.Passes() == nil {
+		return notStartedMessage(a)
+	}
+	return withCancel(a, endMessage(a))
+}
+
+// SoFarWithStops is [Apply.SoFar] with the cause of each root that is stopped or cancelled.
+func SoFarWithStops(a *Apply) report.Report {
+	now := *a
+	now.Report = a.SoFar()
+	reportStops(&now)
+	reportCancelledSteps(&now, nil)
+	return now.Report
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // refuseAt refuses the apply at its closed main gate.
-func (a *Apply) refuseAt(c applygates.Closure, covered cover.Report) {
+func refuseAt(a *Apply, c applygates.Closure, covered cover.Report) {
 	if c.Code != gate.CodeUnknownInputs {
 		a.Report.Green.Approve = c.Line.Comment()
 	}
@@ -30,17 +30,17 @@ func hotfixRows(gates GateList) (rows []report.Hotfix) {
 
 // reportGates brings the report's rounds and waves up to date. It returns the message that asks for the
 // approval of waiting roots.
-func (a *Apply) reportGates() (message string) {
+func reportGates(a *Apply) (message string) {
 	a.Rounds = slices.DeleteFunc(slices.Clone(a.Rounds), func(r report.Round) bool { return r.Roots })
 	for _, g := range a.reached() {
 		switch {
 		case g.Pass == nil: // the main gate is the report's own, and a release has its gates in its results
 		case g.Kind == applygates.Round && g.State == applygates.Open:
-			a.endRound(g)
+			endRound(a, g)
 		case g.Kind == applygates.Component:
-			a.reportGate(g)
+			reportGate(a, g)
 		case g.Kind == applygates.Root && g.State == applygates.Closed:
-			a.Rounds = append(a.Rounds, a.gateRow(g))
+			a.Rounds = append(a.Rounds, gateRow(a, g))
 			if g.Component == "" {
 				line := LineAt(a, g)
 				a.Report.Green.Approve = line.Comment()
@@ -48,18 +48,18 @@ func (a *Apply) reportGates() (message string) {
 			}
 		}
 	}
-	a.Waves = a.waveRows()
+	a.Waves = waveRows(a)
 	return message
 }
 
 // reportGate adds the row of a round or of a component's gate.
-func (a *Apply) reportGate(g GatedPlan) {
+func reportGate(a *Apply, g GatedPlan) {
 	rows := slices.DeleteFunc(slices.Clone(a.Rounds), g.replaces)
-	rows = append(rows, a.gateRow(g))
+	rows = append(rows, gateRow(a, g))
 	a.Rounds = rows
 }
 
-func (a *Apply) gateRow(g GatedPlan) report.Round {
+func gateRow(a *Apply, g GatedPlan) report.Round {
 	row := report.Round{
 		Round: g.Number, Component: g.Component, Op: g.Op, Gate: g.Name, Digest: g.Digest,
 		Status: report.WaveNotStarted, Code: g.Code, ApprovedBy: g.Approval.By, Members: roundMembers(g.Pass),
@@ -74,13 +74,13 @@ func (a *Apply) gateRow(g GatedPlan) report.Round {
 		row.Sources = line.Sources
 		row.Approve = line.Comment()
 	} else if g.Kind == applygates.Component {
-		row.Status = a.componentStatus(g.Component)
+		row.Status = componentStatus(a, g.Component)
 	}
 	return row
 }
 
-func (a *Apply) componentStatus(component string) report.WaveStatus {
-	switch _, failed := a.endOf(component); {
+func componentStatus(a *Apply, component string) report.WaveStatus {
+	switch _, failed := componentEnd(a, component); {
 	case a.deployed(component):
 		return report.WaveApplied
 	case failed && a.Status == report.Failed:
@@ -105,7 +105,7 @@ func roundMembers(p *Pass) (members []report.RoundMember) {
 
 // endRound sets the final status of an open round. Rows are matched by gate, because each gate
 // numbers its own rounds.
-func (a *Apply) endRound(g GatedPlan) {
+func endRound(a *Apply, g GatedPlan) {
 	state := &g.Pass.State
 	for i := range a.Rounds {
 		row := &a.Rounds[i]
@@ -113,7 +113,7 @@ func (a *Apply) endRound(g GatedPlan) {
 			continue
 		}
 		switch result, done := state.Done(); {
-		case done && result == run.ResultFailed, a.failedUnder(g.Pass.Opened[0]):
+		case done && result == run.ResultFailed, failedUnder(a, g.Pass.Opened[0]):
 			row.Status = report.WaveFailed
 		case state.Halted != "":
 			row.Status = report.WaveBlocked
@@ -124,7 +124,7 @@ func (a *Apply) endRound(g GatedPlan) {
 }
 
 // failedUnder reports whether a pass that relies on a gate has failed. A round's readers apply in a later pass than its other members.
-func (a *Apply) failedUnder(g Opened) bool {
+func failedUnder(a *Apply, g Opened) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool {
 		result, _ := p.State.Done()
 		return result == run.ResultFailed && slices.Contains(p.Opened, g)
@@ -151,7 +151,7 @@ func whyRootsWait(g GatedPlan, rows []report.Cover) string {
 }
 
 // waveRows describes the gated waves for the report.
-func (a *Apply) waveRows() (rows []report.Wave) {
+func waveRows(a *Apply) (rows []report.Wave) {
 	if !a.gated() || a.Set == nil || len(a.State.Members) == 0 {
 		return nil
 	}
@@ -162,9 +162,9 @@ func (a *Apply) waveRows() (rows []report.Wave) {
 }
 
 // currentWaveRow describes a gated wave by what this run has done.
-func (a *Apply) currentWaveRow(wave int, components []string) report.Wave {
-	row := report.Wave{Wave: wave, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave), Components: components, Status: a.waveStatus(wave)}
-	p := a.passOf(wave)
+func currentWaveRow(a *Apply, wave int, components []string) report.Wave {
+	row := report.Wave{Wave: wave, Op: a.Op, Gate: project.WaveGate(a.Policy.Env.WaveGate, wave), Components: components, Status: waveStatus(a, wave)}
+	p := passOf(a, wave)
 	switch {
 	case wave == 1:
 		row.Gate = a.Policy.Env.Gate
@@ -193,7 +193,7 @@ func (a *Apply) currentWaveRow(wave int, components []string) report.Wave {
 }
 
 // passOf is the newest pass of a gated wave.
-func (a *Apply) passOf(wave int) *Pass {
+func passOf(a *Apply, wave int) *Pass {
 	for _, p := range slices.Backward(a.Later) {
 		if p.Wave == wave {
 			return p
@@ -203,10 +203,10 @@ func (a *Apply) passOf(wave int) *Pass {
 }
 
 // waveStatus combines the statuses of a wave's members.
-func (a *Apply) waveStatus(wave int) report.WaveStatus {
+func waveStatus(a *Apply, wave int) report.WaveStatus {
 	count := map[run.Status]int{}
 	var all, waits int
-	atGates := a.atGates(a.Passes())
+	atGates := waitingAtGates(a, a.Passes())
 	for _, m := range a.Passes().Members() {
 		if m.Wave != wave {
 			continue

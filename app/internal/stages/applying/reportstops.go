@@ -14,7 +14,7 @@ import (
 )
 
 // reportStops adds the causes to the report's members, and returns those that no approval ends.
-func (a *Apply) reportStops() string {
+func reportStops(a *Apply) string {
 	var sentences []string
 	for i, m := range a.Report.Members {
 		stop := a.Stops[m.Member]
@@ -44,7 +44,7 @@ func (a *Apply) reportStops() string {
 }
 
 // reportCancelledSteps tells the steps that a pull request's cancel has interrupted from those that failed.
-func (a *Apply) reportCancelledSteps(recorded map[string]record.Stop) {
+func reportCancelledSteps(a *Apply, recorded map[string]record.Stop) {
 	for i, m := range a.Report.Members {
 		state := a.Passes().Member(m.Member)
 		if state == nil || state.Status != run.Failed {
@@ -61,8 +61,8 @@ func (a *Apply) reportCancelledSteps(recorded map[string]record.Stop) {
 	}
 }
 
-// notStarted is the message of a whole that a stop has ended.
-func (a *Apply) notStarted() string {
+// notStartedMessage is the message of a whole that a stop has ended.
+func notStartedMessage(a *Apply) string {
 	for _, stop := range a.Stops {
 		if stop.Cause.Lost() { // that step may have applied anything
 			return "The apply has not resumed."
@@ -75,18 +75,18 @@ func (a *Apply) notStarted() string {
 const NothingApplied = "Nothing was applied."
 
 // inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
-func (a *Apply) inheritErrors(in ApplyInput) {
+func inheritErrors(a *Apply, in ApplyInput) {
 	a.Errors = map[string]string{}
 	for _, earlier := range slices.Concat([]*Apply{cmp.Or(in.Earlier, &Apply{})}, in.overlap.Ended, in.overlap.Running) {
 		for _, m := range earlier.Report.Members {
 			if stop := a.Stops[m.Member]; stop.Cause == record.Failed || stop.Busy() {
-				a.Errors[m.Member] = cmp.Or(earlier.errorOf(m), a.Errors[m.Member])
+				a.Errors[m.Member] = cmp.Or(errorOf(earlier, m), a.Errors[m.Member])
 			}
 		}
 	}
 }
 
-func (a *Apply) errorOf(m report.Member) string {
+func errorOf(a *Apply, m report.Member) string {
 	if a.Stops[m.Member].Cause != "" {
 		return a.Errors[m.Member]
 	}
@@ -94,11 +94,11 @@ func (a *Apply) errorOf(m report.Member) string {
 }
 
 // reportMayExist gives each member with an unended step the resources that the step was to create.
-func (a *Apply) reportMayExist(snap *ledger.Snapshot) error {
+func reportMayExist(a *Apply, snap *ledger.Snapshot) error {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
 		for _, step := range facts.Unended(m.Member) {
-			created, err := a.plannedCreates(snap, step)
+			created, err := plannedCreates(a, snap, step)
 			if err != nil {
 				return err
 			}
@@ -110,11 +110,11 @@ func (a *Apply) reportMayExist(snap *ledger.Snapshot) error {
 
 // warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
 // and get the advice of the run that lost them.
-func (a *Apply) warnOfUnended(in ApplyInput) {
+func warnOfUnended(a *Apply, in ApplyInput) {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
 		if a.Stops[m.Member].Cause.Lost() {
-			a.inheritAdvice(in.Earlier, m.Member)
+			inheritAdvice(a, in.Earlier, m.Member)
 			continue
 		}
 		a.Report.Members[i].MayExist = nil
@@ -132,7 +132,7 @@ func (a *Apply) warnOfUnended(in ApplyInput) {
 }
 
 // inheritAdvice repeats what the error of a lost step advised, such as how to release the lock that it left.
-func (a *Apply) inheritAdvice(earlier *Apply, member string) {
+func inheritAdvice(a *Apply, earlier *Apply, member string) {
 	if earlier == nil {
 		return
 	}
@@ -143,7 +143,7 @@ func (a *Apply) inheritAdvice(earlier *Apply, member string) {
 	if a.Errors == nil {
 		a.Errors = map[string]string{}
 	}
-	a.Errors[member] = earlier.errorOf(earlier.Report.Members[i])
+	a.Errors[member] = errorOf(earlier, earlier.Report.Members[i])
 	_, advice := report.SplitAdvice(a.Errors[member])
 	for _, line := range advice {
 		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{member + ": " + line})

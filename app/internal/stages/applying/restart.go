@@ -20,7 +20,7 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) 
 		if err := in.Site.FetchBranch(ctx, stored.Branch); err != nil {
 			return err
 		}
-		if err := rn.apply.catchUp(ctx, in.Site, st.Now()); err != nil {
+		if err := catchUp(ctx, rn.apply, in.Site, st.Now()); err != nil {
 			return err
 		}
 		if stored.caughtUp {
@@ -39,7 +39,7 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) 
 // reopen checks out the commit of a stored apply, and halts the apply if its plans can no longer be used.
 func (rn *runner) reopen(ctx context.Context) error {
 	a := rn.apply
-	missing := a.plansMissing()
+	missing := plansMissing(a)
 	// Only a backup brings a database that is not shared to another machine.
 	shared, tells := rn.in.Journal.(interface{ Shared() bool })
 	a.fromBackup = !tells || !shared.Shared()
@@ -64,7 +64,7 @@ func (a *Apply) Abandon(cause string) {
 	state := &a.current().State
 	state.Recover()
 	state.Halt(fmt.Sprintf("superseded: this run could not be resumed after a restart (%s), so it is planned again", cause))
-	a.conclude()
+	conclude(a)
 	if a.Passes().Complete() {
 		a.Fresh = true // only the record remains
 	}
@@ -72,7 +72,7 @@ func (a *Apply) Abandon(cause string) {
 }
 
 // plansMissing reports whether a pending step's saved plan is missing.
-func (a *Apply) plansMissing() bool {
+func plansMissing(a *Apply) bool {
 	p := a.current()
 	for name, m := range p.State.Members {
 		if !m.Status.Final() && p.Set.PlanMissing(name) {
@@ -87,7 +87,7 @@ func (rn *runner) haltIfLocked(ctx context.Context) error {
 	a := rn.apply
 	groups := rn.recovery()
 	if a.State.Independent {
-		groups.Others = a.mayBeOfOthers()
+		groups.Others = mayBeOfOthers(a)
 	}
 	open, err := groups.Run(ctx, a.Token)
 	if err != nil {

@@ -13,9 +13,9 @@ import (
 func (a *Apply) ResumeRecord() resume.Record {
 	of := &resume.Apply{
 		Env: a.Policy.Env.Name, Op: a.Op, Gate: a.Policy.Env.Gate, Head: a.Commit, Base: a.Base,
-		Digest: a.State.Digest, Via: a.State.Via, ApprovedBy: a.Approval.ApprovedBy, Reads: a.reads(),
+		Digest: a.State.Digest, Via: a.State.Via, ApprovedBy: a.Approval.ApprovedBy, Reads: readsToRecord(a),
 	}
-	r := resume.Record{Digest: a.FanOut, Waves: a.waveRows(), PrApply: of}
+	r := resume.Record{Digest: a.FanOut, Waves: waveRows(a), PrApply: of}
 	if a.Release != nil {
 		r.PrApply, r.Promote = nil, of
 	}
@@ -28,7 +28,7 @@ func (a *Apply) ResumeRecord() resume.Record {
 		}
 	}
 	for _, component := range slices.Concat(a.State.Waves...) {
-		switch whole, failed := a.endOf(component); {
+		switch whole, failed := componentEnd(a, component); {
 		case whole:
 			r.Completed = append(r.Completed, component)
 		case failed:
@@ -38,9 +38,9 @@ func (a *Apply) ResumeRecord() resume.Record {
 	return r
 }
 
-// reads returns the reads to record: those a member applied with, or else those of its first plan
+// readsToRecord returns the reads to record: those a member applied with, or else those of its first plan
 // that was not a hole.
-func (a *Apply) reads() map[string][]resume.Read {
+func readsToRecord(a *Apply) map[string][]resume.Read {
 	out := recordedReads(a.Set)
 	for name, moved := range a.moved(nil) {
 		for _, was := range moved {
@@ -83,8 +83,8 @@ func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 	return out
 }
 
-// endOf reports whether a component completed or failed, in this run or an earlier one.
-func (a *Apply) endOf(component string) (whole, failed bool) {
+// componentEnd reports whether a component completed or failed, in this run or an earlier one.
+func componentEnd(a *Apply, component string) (whole, failed bool) {
 	whole = true
 	applied := a.Resumed != nil && slices.Contains(a.Resumed.Applied, component)
 	passes := a.Passes()

@@ -141,16 +141,16 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 		follow(a)
 		return a
 	}
-	first := next(func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) })
+	first := next(func(a *Apply) { r := earlier.ResumeRecord(); followRecord(a, &r) })
 	first.State = stoppedAfterARound(t).State
 	for name, follow := range map[string]func(a *Apply){
-		"by a record": func(a *Apply) { r := earlier.ResumeRecord(); a.followRecord(&r) },
+		"by a record": func(a *Apply) { r := earlier.ResumeRecord(); followRecord(a, &r) },
 		"by the record that came next": func(a *Apply) {
 			r := first.ResumeRecord()
 			r.Completed = []string{"net", "app"}
-			a.followRecord(&r)
+			followRecord(a, &r)
 		},
-		"by what is kept of the next": func(a *Apply) { a.follow(first) },
+		"by what is kept of the next": func(a *Apply) { followEarlier(a, first) },
 	} {
 		a := next(follow)
 		want := []run.InputRead{{From: "net", Output: "cidr", Planned: run.NotKept, Hash: "planned"}}
@@ -163,7 +163,7 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 	}
 	gated := &Apply{Op: earlier.Op, Policy: guards.Policy{Env: project.Env{WaveGate: "release"}}, Pass: Pass{Set: next(func(*Apply) {}).Set}}
 	r := earlier.ResumeRecord()
-	if gated.followRecord(&r); len(gated.Before.Held) > 0 {
+	if followRecord(gated, &r); len(gated.Before.Held) > 0 {
 		t.Errorf("gated waves have no rounds, and %v are held for one", gated.Before.Held)
 	}
 }
@@ -185,7 +185,7 @@ func TestRecordCannotSkipARound(t *testing.T) {
 	} {
 		a := &Apply{Before: Before{Held: map[string][]run.InputRead{tt.held: {cidr("planned")}}}}
 		tt.change(a)
-		if got := a.needsRound(covered); got != tt.want {
+		if got := needsRound(a, covered); got != tt.want {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
 	}

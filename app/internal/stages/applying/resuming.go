@@ -35,8 +35,8 @@ func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, e
 			approved.Merges = append(approved.Merges, m)
 		}
 		var covered cover.Report
-		if covered, reason = r.Accept(a.freshPlan(), approved); reason == "" {
-			reason = a.needsRound(covered)
+		if covered, reason = r.Accept(freshPlan(a), approved); reason == "" {
+			reason = needsRound(a, covered)
 		}
 		if reason == "" {
 			return true, nil, rn.resumeFrom(ctx, *r, covered, who)
@@ -55,7 +55,7 @@ func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, e
 
 // needsRound returns a member that the record would apply but that needs a round, even if its reads
 // have changed back, or "".
-func (a *Apply) needsRound(covered cover.Report) string {
+func needsRound(a *Apply, covered cover.Report) string {
 	if a.gated() || a.Release != nil { // they wait at their own gates
 		return ""
 	}
@@ -86,14 +86,14 @@ func (a *Apply) place() resume.Place {
 
 // followRecord loads a record's applied members and changed reads. The latter need a round even if
 // the record cannot be resumed.
-func (a *Apply) followRecord(r *resume.Record) {
+func followRecord(a *Apply, r *resume.Record) {
 	if r == nil || r.Of(a.place()) != "" {
 		return
 	}
 	for name, m := range a.Set.Members {
 		if !slices.Contains(r.Completed, m.Component) {
 			if then, planned := r.Apply().Reads[name]; planned {
-				a.holdMoved(name, movedSince(m, plannedWith(then)))
+				holdMoved(a, name, movedSince(m, plannedWith(then)))
 			}
 			continue
 		}
@@ -113,7 +113,7 @@ func (a *Apply) followRecord(r *resume.Record) {
 
 // holdMoved adds reads that changed since an earlier apply. Gated waves are replanned anyway, and
 // have no rounds.
-func (a *Apply) holdMoved(member string, moved []run.InputRead) {
+func holdMoved(a *Apply, member string, moved []run.InputRead) {
 	if _, known := a.Before.Held[member]; known || len(moved) == 0 || a.gated() {
 		return
 	}
@@ -140,7 +140,7 @@ func plannedWith(reads []resume.Read) *planning.PlannedMember {
 }
 
 // appliedBefore returns the components that earlier runs applied. It only affects grouping.
-func (a *Apply) appliedBefore(r *resume.Record) []string {
+func appliedBefore(a *Apply, r *resume.Record) []string {
 	names := slices.Clone(a.Before.Components)
 	if r != nil && r.Apply().Head == a.Commit {
 		names = append(names, r.Completed...)
@@ -149,7 +149,7 @@ func (a *Apply) appliedBefore(r *resume.Record) []string {
 }
 
 // doneBefore returns the components that earlier applies of the commit completed, or nil.
-func (a *Apply) doneBefore() *report.Resumed {
+func doneBefore(a *Apply) *report.Resumed {
 	var names []string
 	nothing := a.Set.Nothing()
 	for name, m := range a.Set.Members {
@@ -199,7 +199,7 @@ func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover
 		a.Unfinished.ApprovedBy = r.Apply().ApprovedBy
 	}
 	a.setCover(covered)
-	if a.hasNothingLeft(covered, rn.Now()) {
+	if hasNothingLeft(a, covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
 	if rn.in.Progress != nil {
@@ -217,13 +217,13 @@ func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover
 		a.Approval = report.Approval{Status: report.Approved, ApprovedBy: who, Approved: &r.Apply().Digest}
 	}
 	if a.Release != nil {
-		return a.holdForRounds()
+		return holdForRounds(a)
 	}
 	return nil
 }
 
 // freshPlan returns the new plan for comparison with a resume record.
-func (a *Apply) freshPlan() resume.Plan {
+func freshPlan(a *Apply) resume.Plan {
 	p := a.Set
 	plan := resume.Plan{Side: a.sideOf(p), Nothing: p.Nothing(), Component: map[string]string{}, Reads: recordedReads(p), Later: map[string]bool{}}
 	for name, m := range p.Members {

@@ -36,21 +36,21 @@ func (rn *runner) recallWaves(ctx context.Context) error {
 		return err
 	}
 	for i, components := range waves {
-		if a.finishedWave(i+1) != nil || slices.ContainsFunc(components, a.Set.Has) {
+		if finishedWave(a, i+1) != nil || slices.ContainsFunc(components, a.Set.Has) {
 			continue
 		}
-		part, err := a.partThatFinished(rn.snap, components)
+		part, err := partThatFinished(a, rn.snap, components)
 		if err != nil {
 			return err
 		}
 		if part != nil {
-			a.Before.Waves = append(a.Before.Waves, a.rowOfPart(i+1, components, *part))
+			a.Before.Waves = append(a.Before.Waves, rowOfPart(a, i+1, components, *part))
 		}
 	}
 	return nil
 }
 
-func (a *Apply) finishedWave(wave int) *report.Wave {
+func finishedWave(a *Apply, wave int) *report.Wave {
 	for _, w := range a.Before.Waves {
 		if w.Wave == wave && w.Status == report.WaveApplied {
 			return &w
@@ -60,7 +60,7 @@ func (a *Apply) finishedWave(wave int) *report.Wave {
 }
 
 // partThatFinished returns the newest partial apply of some components. It is nil if another apply has one of their roots.
-func (a *Apply) partThatFinished(snap *ledger.Snapshot, components []string) (*record.Apply, error) {
+func partThatFinished(a *Apply, snap *ledger.Snapshot, components []string) (*record.Apply, error) {
 	var members []string
 	for _, name := range components {
 		for _, step := range stepref.Members(cmp.Or(a.components[name], &project.Component{})) {
@@ -85,7 +85,7 @@ func (a *Apply) partThatFinished(snap *ledger.Snapshot, components []string) (*r
 }
 
 // rowOfPart describes a wave of which only the ledger knows. Its approvers are those of the whole partial apply.
-func (a *Apply) rowOfPart(wave int, components []string, part record.Apply) report.Wave {
+func rowOfPart(a *Apply, wave int, components []string, part record.Apply) report.Wave {
 	row := report.Wave{
 		Wave: wave, Op: project.OpGreen(part.Commit, a.Member), Gate: a.Policy.Env.Gate, Components: components,
 		Digest: part.Digest, Status: report.WaveApplied, Via: report.ViaMerges, ApprovedBy: part.ApprovedBy,
@@ -110,15 +110,15 @@ func underOwnGate(row report.Wave, passed []record.Gate) report.Wave {
 
 // waveRow names the approvers of the wave's own roots, whether they approved a pull request or a gate.
 func (byRoot) waveRow(a *Apply, wave int, components []string) report.Wave {
-	row := a.currentWaveRow(wave, components)
+	row := currentWaveRow(a, wave, components)
 	members := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.State.Members[name].Wave != wave })
-	if before := a.finishedWave(wave); before != nil && (len(members) == 0 || row.Status == report.WaveApplied) {
+	if before := finishedWave(a, wave); before != nil && (len(members) == 0 || row.Status == report.WaveApplied) {
 		return *before
 	}
 	if len(members) == 0 {
 		return report.Wave{Wave: wave, Op: row.Op, Gate: row.Gate, Components: components, Status: report.WaveNotStarted}
 	}
-	p := a.passOf(wave)
+	p := passOf(a, wave)
 	if wave == 1 {
 		p = &a.Pass
 	}

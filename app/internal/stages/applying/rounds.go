@@ -33,13 +33,13 @@ func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []co
 		if reason, err := rn.asker().checkMainPass(ctx, rn.snap); err != nil || reason != "" {
 			return false, err
 		}
-		if asked, err := a.askedForWave(rn.snap, s); err != nil || !held && !asked {
+		if asked, err := askedForWave(a, rn.snap, s); err != nil || !held && !asked {
 			return false, err
 		}
 	default:
-		n, err := a.askedFor(rn.snap, *s, rest)
+		n, err := roundAskedFor(a, rn.snap, *s, rest)
 		if err == nil && n == 0 && held {
-			n, err = a.newestRound(rn.snap, nil)
+			n, err = newestRound(a, rn.snap, nil)
 			n = max(n, a.Round+1)
 		}
 		if err != nil || n == 0 {
@@ -55,9 +55,9 @@ func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []co
 	return true, nil
 }
 
-// askedFor returns the newest round that waited with exactly the current plan of these members,
+// roundAskedFor returns the newest round that waited with exactly the current plan of these members,
 // ignoring holes, or 0.
-func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (int, error) {
+func roundAskedFor(a *Apply, snap *ledger.Snapshot, s run.State, members []string) (int, error) {
 	ready := lists.Without(members, a.Set.WithDependents(run.Passes{&s}, a.Set.Holes()))
 	if len(ready) == 0 {
 		return 0, nil
@@ -66,12 +66,12 @@ func (a *Apply) askedFor(snap *ledger.Snapshot, s run.State, members []string) (
 	if err != nil {
 		return 0, err
 	}
-	return a.newestRound(snap, &d)
+	return newestRound(a, snap, &d)
 }
 
 // newestRound returns the newest round that waited with a plan (any plan if nil), or 0.
-func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
-	names, err := a.gatesAsked(snap, plan)
+func newestRound(a *Apply, snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
+	names, err := gatesAsked(a, snap, plan)
 	newest := 0
 	for _, name := range names {
 		newest = max(newest, project.RoundOf(a.Policy.Env.Gate, name))
@@ -80,7 +80,7 @@ func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, er
 }
 
 // gatesAsked returns the apply's gates that have a ledger line for a plan (any plan if nil).
-func (a *Apply) gatesAsked(snap *ledger.Snapshot, plan *digest.Digest) ([]string, error) {
+func gatesAsked(a *Apply, snap *ledger.Snapshot, plan *digest.Digest) ([]string, error) {
 	lines, err := guards.GateLines(snap, a.Prefix, a.Op)
 	var names []string
 	for _, l := range lines {
@@ -98,11 +98,11 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	a := ex.apply
 	passes := a.Passes()
 	passes.Spread()
-	held := lists.Without(passes.Held(), a.waitingElsewhere(passes))
+	held := lists.Without(passes.Held(), waitingElsewhere(a, passes))
 	if len(held) == 0 || passes.Halted() != "" {
 		return nil, nil
 	}
-	if err := a.refuseEndless(held); err != nil {
+	if err := refuseEndless(a, held); err != nil {
 		return nil, err
 	}
 	if a.gated() {
@@ -114,7 +114,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	}
 	ready := lists.Without(held, set.WithDependents(passes, set.Holes()))
 	if len(ready) == 0 {
-		a.Waits = valueless(set, lists.Without(passes.Held(), a.waitingElsewhere(passes)))
+		a.Waits = valueless(set, lists.Without(passes.Held(), waitingElsewhere(a, passes)))
 		return nil, nil
 	}
 	if set, err = set.Only(ready); err != nil {
@@ -128,9 +128,9 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !a.byComponents() || len(a.roundGate(ready[0])) > 0 {
+	if !a.byComponents() || len(roundGate(a, ready[0])) > 0 {
 		covered = uncoverMoved(covered, a.moved(set))
-		covered = a.uncoverReshaped(covered, set)
+		covered = uncoverReshaped(a, covered, set)
 	}
 	opened, err = ex.coverByRounds(ctx, snap, set, covered, opened)
 	if err != nil {
@@ -204,7 +204,7 @@ func valueless(p *planning.PlanSet, held []string) string {
 func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet) (cover.Report, []Opened, error) {
 	a := ex.apply
 	if a.byComponents() {
-		return a.allowed(set), nil, nil
+		return coverInRelease(a, set), nil, nil
 	}
 	if under := a.mainGates(); len(under) > 0 {
 		_, side, err := ex.asker().approvedAt(ctx, snap, under[0], ex.pass.Set)
@@ -243,7 +243,7 @@ func (ex *execution) startRound(ctx context.Context, set *planning.PlanSet, at O
 		return nil, err
 	}
 	asked, _ := a.gateOf(p)
-	a.reportGate(asked)
+	reportGate(a, asked)
 	if !open {
 		return nil, nil
 	}

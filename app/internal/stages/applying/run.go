@@ -122,7 +122,7 @@ func (rn *runner) findTarget(ctx context.Context) error {
 		return err
 	}
 	a.Stopped = in.stopped()
-	a.follow(in.Earlier)
+	followEarlier(a, in.Earlier)
 	switch {
 	case t.Refusal != "":
 		a.refuse(report.NotGreen, report.NotGreenMessage(project.Short(t.Commit), t.Refusal))
@@ -161,7 +161,7 @@ func (rn *runner) admit(ctx context.Context, a *Apply) error {
 	if err := storeBase(ctx, rn.in, *t); err != nil {
 		return err
 	}
-	if err := errors.Join(a.readAttempted(ctx, rn.in.Site), a.releaseLost(ctx, rn.in, t, rn.Now())); err != nil {
+	if err := errors.Join(readAttempted(ctx, a, rn.in.Site), releaseLost(ctx, a, rn.in, t, rn.Now())); err != nil {
 		return err
 	}
 	a.Unfinished = t.records.Unfinished(repository.SHAs(t.line))

@@ -11,8 +11,8 @@ import (
 )
 
 // trackSteps records the steps that the apply may start on this machine.
-func (a *Apply) trackSteps(env *rootstate.Env) {
-	tracked, plans := a.tracked(), a.facts().Plans
+func trackSteps(a *Apply, env *rootstate.Env) {
+	tracked, plans := stepsToKeep(a), a.facts().Plans
 	for _, m := range a.Passes().Members() {
 		p, open := plans[m.Member], !m.Status.Final() || m.Status == run.Held
 		if a.machine.ID == "" || !open || !p.Runs && !p.Hole || a.Stops[m.Member].Cause != "" {
@@ -31,10 +31,10 @@ func (a *Apply) trackSteps(env *rootstate.Env) {
 }
 
 // untrackSteps records that the apply runs no step on this machine.
-func (a *Apply) untrackSteps(env *rootstate.Env) { env.Track(a.tracked()) }
+func untrackSteps(a *Apply, env *rootstate.Env) { env.Track(stepsToKeep(a)) }
 
-// tracked lists the members whose steps stay on the ledger although the apply does not run them.
-func (a *Apply) tracked() rootstate.Tracked {
+// stepsToKeep lists the members whose steps stay on the ledger although the apply does not run them.
+func stepsToKeep(a *Apply) rootstate.Tracked {
 	t := rootstate.Tracked{Token: a.Token, Machine: a.machine.ID}
 	for _, m := range a.Passes().Members() {
 		if m.Status == run.Unknown {
@@ -48,7 +48,7 @@ func (a *Apply) tracked() rootstate.Tracked {
 
 // releaseLost notes whether a person has started the apply. If so, it releases the roots that stopped the
 // last apply of the commit. It is what `chant apply` does where nobody can comment.
-func (a *Apply) releaseLost(ctx context.Context, in ApplyInput, t *Target, now time.Time) error {
+func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now time.Time) error {
 	a.beside = in.overlap.tokens()
 	if in.Unattended || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
 		return nil

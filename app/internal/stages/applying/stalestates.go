@@ -15,7 +15,7 @@ import (
 const extraPlans = 4
 
 // refuseEndless gives up on a held member whose inputs never stop changing.
-func (a *Apply) refuseEndless(held []string) error {
+func refuseEndless(a *Apply, held []string) error {
 	for _, member := range held {
 		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
 			return repository.Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", reads[0].Output, reads[0].From, member)

@@ -20,7 +20,7 @@ func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if now != nil && completes(*now, a.mergeAt(m.Commit)) {
+		if now != nil && completes(*now, a.MergeAt(m.Commit)) {
 			return true, nil
 		}
 	}

@@ -183,8 +183,8 @@ func (a *Apply) digest() digest.Digest {
 	return a.Set.Document.Digest
 }
 
-// mergeAt returns the record of a commit of the range, or nil.
-func (a *Apply) mergeAt(commit string) *record.Merge {
+// MergeAt returns the record of a commit of the range, or nil.
+func (a *Apply) MergeAt(commit string) *record.Merge {
 	if i := slices.IndexFunc(a.Merges, func(m record.Merge) bool { return m.Commit == commit }); i >= 0 {
 		return &a.Merges[i]
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // stopMembers decides which members may not start. If the apply is a whole, a stop ends it.
-func (a *Apply) stopMembers(now time.Time) {
+func stopMembers(a *Apply, now time.Time) {
 	a.decided = a.facts().Decide(a.verdicts, now)
 	if !a.endedEarly {
 		a.strategy().stop(a, a.decided)
@@ -20,7 +20,7 @@ func (a *Apply) stopMembers(now time.Time) {
 }
 
 // holdStopped takes the stopped members out of the run.
-func (a *Apply) holdStopped() error {
+func holdStopped(a *Apply) error {
 	for _, name := range a.State.Order {
 		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
 			if err := a.State.HoldBack(name, nil); err != nil {
@@ -28,12 +28,12 @@ func (a *Apply) holdStopped() error {
 			}
 		}
 	}
-	a.failStopped()
+	failStopped(a)
 	return nil
 }
 
 // failStopped fails the held members that have failed before or are cancelled, which blocks their dependents.
-func (a *Apply) failStopped() {
+func failStopped(a *Apply) {
 	facts := a.facts()
 	for _, name := range a.State.Order {
 		stop := a.Stops[name]

@@ -45,7 +45,7 @@ func TestNoDecisionReadsTheReport(t *testing.T) {
 	t.Parallel()
 	allowed := []string{
 		"report.go", "reportend.go", "reportgates.go", "reportstops.go", // write it
-		"lapsed.go", "notes.go", "promoteresult.go", "story.go", "total.go", // make other output from it
+		"lapsed.go", // corrects a copy for display
 		"stored.go", // converts the format without a version
 	}
 	eachSelector(t, func(at token.Position, of, name string) {

@@ -93,7 +93,7 @@ func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (roo
 	if rule := ex.tip.stricter.NeedsPlan(members); rule != "" {
 		return rootstate.Checked(fmt.Sprintf("%s, and %q needs a new plan; the next apply makes it", changed, rule)), nil
 	}
-	k := asker{ex.Stage, ex.in.Site, a.withRulesOf(ex.tip.declaration)}
+	k := asker{ex.Stage, ex.in.Site, withRulesOf(a, ex.tip.declaration)}
 	invalid, err := ex.checkPassBy(ctx, k, snap)
 	if err == nil && invalid == "" {
 		invalid, err = ex.checkComponentGatesBy(ctx, k, snap)
@@ -120,7 +120,7 @@ func (ex *execution) checkComponentGatesBy(ctx context.Context, k asker, snap *l
 }
 
 // withRulesOf returns a read-only copy of the apply that also has to meet the approval rules of a declaration.
-func (a *Apply) withRulesOf(d *project.Declaration) *Apply {
+func withRulesOf(a *Apply, d *project.Declaration) *Apply {
 	both := *a
 	both.Policy = guards.Beside(a.Policy, d)
 	if a.Release != nil {
@@ -147,5 +147,5 @@ func (rn *runner) readNewer(ctx context.Context) error {
 			a.warn(fmt.Sprintf("the rules changed in %s, and the approval of %s has to meet them too", project.Short(changedIn), p.Name()))
 		}
 	}
-	return a.findReverted(ctx, rn.session, line)
+	return findReverted(ctx, a, rn.session, line)
 }

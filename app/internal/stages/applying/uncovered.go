@@ -17,7 +17,7 @@ import (
 func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) error {
 	a := rn.apply
 	if a.Correction != nil {
-		a.explainDrift(covered)
+		explainDrift(a, covered)
 		return nil
 	}
 	links := recording.DiffLinks{Site: rn.in.Site}
@@ -26,11 +26,11 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue
 		}
-		why, err := a.whyUncovered(ctx, revs, v)
+		why, err := whyUncovered(ctx, a, revs, v)
 		if err != nil {
 			return err
 		}
-		why.Reason += a.moveOrRename(v.Member)
+		why.Reason += moveOrRename(a, v.Member)
 		covered.Members[i].Reason = why.Reason
 		a.Cover[i].Reason = why.Reason
 		a.Cover[i].Diff = links.To(ctx, why)
@@ -39,7 +39,7 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 }
 
 // moveOrRename continues the reason of a member whose state has moved or whose name has changed, or returns "".
-func (a *Apply) moveOrRename(member string) string {
+func moveOrRename(a *Apply, member string) string {
 	if a.Set.Members[member].Inherited {
 		return "; its state moves here from another environment, and only an approval after the merge covers that"
 	}
@@ -48,13 +48,13 @@ func (a *Apply) moveOrRename(member string) string {
 		return ""
 	}
 	renamed := fmt.Sprintf("; %s renamed it from %s", rootstate.MergeName(by), old)
-	if a.hadApprovalAs(old) && !a.isApprovedAs(member) {
+	if hadApprovalAs(a, old) && !isApprovedAs(a, member) {
 		return renamed + ", and an approval counts only for the name that it showed"
 	}
 	return renamed
 }
 
-func (a *Apply) isApprovedAs(name string) bool {
+func isApprovedAs(a *Apply, name string) bool {
 	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
 		_, uncovered := m.Uncovered[name]
 		return !uncovered && m.Sources[name] != ""
@@ -62,14 +62,14 @@ func (a *Apply) isApprovedAs(name string) bool {
 }
 
 // hadApprovalAs reports whether the approval of one of the merges was compared with a member's plan under a name.
-func (a *Apply) hadApprovalAs(name string) bool {
+func hadApprovalAs(a *Apply, name string) bool {
 	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
 		_, uncovered := m.Uncovered[name]
 		return uncovered || m.Sources[name] != ""
 	})
 }
 
-func (a *Apply) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
+func whyUncovered(ctx context.Context, a *Apply, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
 	if v.Code == cover.CodeHeld || v.Code == cover.CodeAuthor {
 		return record.Uncovered{Reason: v.Reason}, nil
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // unfinishedMembers returns the members that have to be planned even if their changes were reverted.
-func (a *Apply) unfinishedMembers() (names []string) {
+func unfinishedMembers(a *Apply) (names []string) {
 	for name, stop := range a.Holds.Stopped {
 		if stop.Started != "" && a.Correction == nil {
 			names = append(names, name)
@@ -32,7 +32,7 @@ func (a *Apply) unfinishedMembers() (names []string) {
 func (a *Apply) attempted() bool { return a.Unfinished != nil && a.Unfinished.Commit == a.Commit }
 
 // earlierApprovers returns the approvers of what unfinished attempts applied.
-func (a *Apply) earlierApprovers() []string {
+func earlierApprovers(a *Apply) []string {
 	if a.Unfinished == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (a *Apply) earlierApprovers() []string {
 }
 
 // usedApprovers returns the approvers of the members that have started.
-func (a *Apply) usedApprovers() (names []string) {
+func usedApprovers(a *Apply) (names []string) {
 	for _, p := range a.AllPasses() {
 		for _, member := range p.State.Order {
 			if m := p.State.Members[member]; m.Started == 0 || m.Status == run.NoChanges {
@@ -67,7 +67,7 @@ func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []s
 
 // approvers returns everyone whose approval the apply used, at any gate.
 func (a *Apply) approvers() []string {
-	names := lists.Union(nil, slices.Concat(a.Approval.ApprovedBy, a.usedApprovers(), a.earlierApprovers()))
+	names := lists.Union(nil, slices.Concat(a.Approval.ApprovedBy, usedApprovers(a), earlierApprovers(a)))
 	for _, g := range slices.Concat(a.inherited(), a.opened()) {
 		names = lists.Union(names, g.Approval.By)
 	}

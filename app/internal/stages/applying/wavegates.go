@@ -19,7 +19,7 @@ func (a *Apply) gated() bool { return a.Policy.Env.WaveGate != "" }
 
 // holdLaterWaves holds all waves after the first, to replan each when it is reached. Waves before
 // OnlyWave have finished.
-func (a *Apply) holdLaterWaves() error {
+func holdLaterWaves(a *Apply) error {
 	if !a.gated() {
 		return nil
 	}
@@ -35,8 +35,8 @@ func (a *Apply) holdLaterWaves() error {
 
 // askedForWave reports whether the ledger has a wave gate request for the first remaining wave's
 // plan, which shows that an earlier apply got that far.
-func (a *Apply) askedForWave(snap *ledger.Snapshot, s *run.State) (bool, error) {
-	wave, members := a.firstPending(s)
+func askedForWave(a *Apply, snap *ledger.Snapshot, s *run.State) (bool, error) {
+	wave, members := firstPending(a, s)
 	if wave < 2 {
 		return false, nil
 	}
@@ -44,12 +44,12 @@ func (a *Apply) askedForWave(snap *ledger.Snapshot, s *run.State) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	names, err := a.gatesAsked(snap, &d)
+	names, err := gatesAsked(a, snap, &d)
 	return slices.Contains(names, project.WaveGate(a.Policy.Env.WaveGate, wave)), err
 }
 
 // firstPending returns the first wave with changes and its members, or 0.
-func (a *Apply) firstPending(s *run.State) (wave int, members []string) {
+func firstPending(a *Apply, s *run.State) (wave int, members []string) {
 	nothing := a.Set.Nothing()
 	for _, name := range s.Order {
 		if m := s.Members[name]; wave == 0 && !nothing[name] {
@@ -69,7 +69,7 @@ func (a *Apply) firstPending(s *run.State) (wave int, members []string) {
 func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, error) {
 	a := ex.apply
 	for {
-		wave, due := firstHeld(passes, a.waitingElsewhere(passes))
+		wave, due := firstHeld(passes, waitingElsewhere(a, passes))
 		if len(due) == 0 {
 			return nil, nil //nolint:nilnil // no wave is left
 		}

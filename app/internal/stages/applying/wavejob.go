@@ -32,20 +32,20 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 		a.endAs(report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave))
 		return nil
 	}
-	if waits, err := a.wavesBefore(r); err != nil {
+	if waits, err := wavesBefore(a, r); err != nil {
 		return err
 	} else if waits > 0 {
 		a.Waves = r.Waves
 		a.endAs(report.Waiting, fmt.Sprintf("wave %d waits, so wave %d is not applied", waits, a.OnlyWave))
 		return nil
 	}
-	a.followWaves(r)
+	followWaves(a, r)
 	if reason, err := rn.asker().checkMainPass(ctx, rn.snap); err != nil {
 		return err
 	} else if reason != "" {
 		return repository.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
-	if reason := r.CompletedIsDone(a.freshPlan()); reason != "" {
+	if reason := r.CompletedIsDone(freshPlan(a)); reason != "" {
 		return repository.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
 	if len(a.Set.Members) == 0 { // an apply by root has finished them all
@@ -62,12 +62,12 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 		a.Approval = report.Approval{Status: report.Approved, ApprovedBy: r.Apply().ApprovedBy, Approved: &r.Apply().Digest}
 	}
 	a.Resumed = &report.Resumed{Applied: r.Completed}
-	return a.finishEarlierWaves(r)
+	return finishEarlierWaves(a, r)
 }
 
 // wavesBefore returns the first earlier wave that waits at its gate, or 0. A wave missing from the
 // record is an error.
-func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
+func wavesBefore(a *Apply, r resume.Record) (waits int, err error) {
 	for k := 1; k < a.OnlyWave; k++ {
 		i := slices.IndexFunc(r.Waves, func(w report.Wave) bool { return w.Wave == k })
 		switch {
@@ -81,7 +81,7 @@ func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
 }
 
 // followWaves loads a record's waves and the first wave's authorisation.
-func (a *Apply) followWaves(r resume.Record) {
+func followWaves(a *Apply, r resume.Record) {
 	a.Before.Waves = r.Waves
 	if r.Apply().Via == record.ViaGate {
 		a.Opened = []Opened{{Gate: r.Apply().Gate, Digest: r.Apply().Digest}}
@@ -98,7 +98,7 @@ func (a *Apply) followWaves(r resume.Record) {
 }
 
 // finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
-func (a *Apply) finishEarlierWaves(r resume.Record) error {
+func finishEarlierWaves(a *Apply, r resume.Record) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
 	}
@@ -111,7 +111,7 @@ func (a *Apply) finishEarlierWaves(r resume.Record) error {
 		if err := a.State.HoldBack(name, nil); err != nil {
 			return err
 		}
-		if a.atGateBefore(r, name) {
+		if atGateBefore(a, r, name) {
 			a.holdAtGate(name)
 			a.Warnings = append(a.Warnings, fmt.Sprintf("%s is still waiting in wave %d, at its own gate or a dependency's; run that wave again once it is approved", name, m.Wave))
 			continue
@@ -126,9 +126,9 @@ func (a *Apply) finishEarlierWaves(r resume.Record) error {
 }
 
 // atGateBefore reports whether a member stopped at a component gate in an earlier wave.
-func (a *Apply) atGateBefore(r resume.Record, member string) bool {
+func atGateBefore(a *Apply, r resume.Record, member string) bool {
 	m := a.Set.Members[member]
-	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(a.gatesBefore(member)) > 0
+	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(gatesBefore(a, member)) > 0
 }
 
 // PastLastWave reports whether OnlyWave is beyond the last wave. Wave 1 never is, because it reports an empty plan.

@@ -24,7 +24,7 @@ func (asWhole) afterPlan(a *Apply) {
 		a.endAs(report.PlanFailed, a.Set.LockMessage())
 	case a.OnlyWave > 1: // fails only the readers of a failed plan
 	case planning.PlanStatus(a.Set) == report.PlanFailed:
-		a.endAsUnplanned()
+		endAsUnplanned(a)
 	}
 }
 
@@ -36,7 +36,7 @@ func (asWhole) authorise(ctx context.Context, rn *runner) error {
 	if err := rn.approveWhole(ctx); err != nil {
 		return err
 	}
-	rn.apply.stopMembers(rn.Now())
+	stopMembers(rn.apply, rn.Now())
 	return nil
 }
 
@@ -55,24 +55,24 @@ func (rn *runner) approveWhole(ctx context.Context) error {
 	}
 	covered := a.cover(rn.approved, a.Set)
 	if a.byComponents() {
-		covered = a.allowed(a.Set)
+		covered = coverInRelease(a, a.Set)
 	}
 	if !a.gated() {
-		if err := a.heldByLedger(rn.snap, covered); err != nil {
+		if err := heldByLedger(a, rn.snap, covered); err != nil {
 			return err
 		}
 		covered = uncoverMoved(covered, a.moved(nil))
 	}
 	a.setCover(covered)
-	a.noteVotes(covered)
-	if a.hasNothingLeft(covered, rn.Now()) {
+	noteVotes(a, covered)
+	if hasNothingLeft(a, covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
 	state, err := a.newState(a.Set, a.digest())
 	if err != nil {
 		return err
 	}
-	if uncovered := a.withoutHoles(covered).Uncovered(); len(uncovered) > 0 {
+	if uncovered := withoutHoles(a, covered).Uncovered(); len(uncovered) > 0 {
 		inRound, err := rn.holdForLater(ctx, &state, uncovered)
 		switch {
 		case err != nil:
@@ -84,7 +84,7 @@ func (rn *runner) approveWhole(ctx context.Context) error {
 			}
 			return rn.decideGate(ctx, covered)
 		}
-		a.Resumed = a.doneBefore()
+		a.Resumed = doneBefore(a)
 		unused = nil // only the round remains
 	}
 	a.Warnings = append(a.Warnings, unused...)
@@ -103,7 +103,7 @@ func (asWhole) stop(a *Apply, stops rootstate.Stops) {
 	}
 	a.Stops = stops.Waits()
 	a.State = run.State{}
-	a.endAs(report.Waiting, a.notStarted()+" "+a.reportStops())
+	a.endAs(report.Waiting, notStartedMessage(a)+" "+reportStops(a))
 }
 
 func (asWhole) needsApplyCredentials(*Apply) bool { return true }
@@ -125,7 +125,7 @@ func (asWhole) partFiles(*Apply, *ledger.Snapshot, []string, []string, string) (
 
 // waveRow repeats an earlier run's row if this run has changed nothing more in the wave.
 func (asWhole) waveRow(a *Apply, wave int, components []string) report.Wave {
-	row := a.currentWaveRow(wave, components)
+	row := currentWaveRow(a, wave, components)
 	i := slices.IndexFunc(a.Before.Waves, func(w report.Wave) bool { return w.Wave == wave })
 	if i < 0 {
 		return row

@@ -14,7 +14,7 @@ import (
 
 // findReverted finds the members with a change that is undone on a branch. A person chooses the commit
 // of a release, so there only the reverts since its start count.
-func (a *Apply) findReverted(ctx context.Context, session *planning.Session, line []git.Commit) (err error) {
+func findReverted(ctx context.Context, a *Apply, session *planning.Session, line []git.Commit) (err error) {
 	if a.Correction != nil || a.revertedAt == line[0].SHA {
 		return nil
 	}
@@ -33,7 +33,7 @@ func (a *Apply) findReverted(ctx context.Context, session *planning.Session, lin
 // checkWanted checks that nobody has cancelled or reverted the change that some steps would apply.
 func (ex *execution) checkWanted(ctx context.Context, env rootstate.Env, tasks []*executor.Task) (rootstate.Check, error) {
 	a := ex.apply
-	if err := a.findReverted(ctx, ex.reader, ex.line); err != nil {
+	if err := findReverted(ctx, a, ex.reader, ex.line); err != nil {
 		return rootstate.Check{}, err
 	}
 	env.Retry(rootstate.Scope{All: a.Retry, AskedAt: a.StartedAt})

@@ -1,6 +1,7 @@
-package applying
+package runview
 
 import (
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -9,10 +10,12 @@ import (
 )
 
 // OfferAt returns the offer at one of an apply's gates, which must have its plan.
-func OfferAt(a *Apply, g GatedPlan) note.Offer { return note.NewOffer(LineAt(a, g), AskedAt(a, g)) }
+func OfferAt(a *applying.Apply, g applying.GatedPlan) note.Offer {
+	return note.NewOffer(applying.LineAt(a, g), AskedAt(a, g))
+}
 
 // AskedAt returns the plan at one of an apply's gates, with the merges that its highlights are from.
-func AskedAt(a *Apply, g GatedPlan) note.Asked {
+func AskedAt(a *applying.Apply, g applying.GatedPlan) note.Asked {
 	asked := note.Asked{Gate: g.Name, Document: g.Plan.Document, RunsCode: g.Plan.RunsCode(), Details: g.Plan.Details()}
 	if a.Correction != nil || asked.Document == nil { // a correction is from no merge
 		return asked

@@ -1,10 +1,12 @@
-package applying
+package runview
 
 import (
 	"strconv"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -46,10 +48,10 @@ func TestAMemberHasTheCountsOfOnePlan(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := kept(t)
+			a := running(t)
 			for _, actions := range tt.tried {
 				entries, _ := planOf(actions)
-				a.Before.Plans = append(a.Before.Plans, AppliedPlan{Member: "net", Tried: entries})
+				a.Before.Plans = append(a.Before.Plans, applying.AppliedPlan{Member: "net", Tried: entries})
 			}
 			entries, counts := planOf(tt.now)
 			a.Set.Document = &changeset.Document{Members: []changeset.Member{{Member: "net", Status: changeset.Planned}}, Entries: entries}
@@ -58,7 +60,7 @@ func TestAMemberHasTheCountsOfOnePlan(t *testing.T) {
 				stagetest.Must(t, a.State.Start("net"))
 				stagetest.Must(t, a.State.Settle("net", run.Outcome{}))
 			}
-			total := a.Total()
+			total := Total(a)
 			if entries, want := planOf(tt.want); total.Members[0].Counts != want || len(total.ChangeSet.Entries) != len(entries) || Uncounted(a) != tt.uncounted {
 				t.Errorf("counts %+v of %+v, uncounted %v", total.Members[0].Counts, total.ChangeSet.Entries, Uncounted(a))
 			}
@@ -68,14 +70,14 @@ func TestAMemberHasTheCountsOfOnePlan(t *testing.T) {
 
 func TestATotalKeepsTheResourcesThatWereLeftAlone(t *testing.T) {
 	t.Parallel()
-	a := kept(t)
+	a := running(t)
 	created, _ := planOf("c")
-	a.Before.Plans = []AppliedPlan{{Member: "net", Entries: created}}
+	a.Before.Plans = []applying.AppliedPlan{{Member: "net", Entries: created}}
 	a.Set.Document = &changeset.Document{Members: []changeset.Member{{Member: "net", Status: changeset.Planned}}, Entries: []changeset.Entry{
 		{Member: "net", Address: "thing.n0", Action: changeset.NoOp}, {Member: "net", Address: "thing.old", Action: changeset.NoOp},
 	}}
 	a.Report = report.Report{Status: report.Applied, Green: &report.Green{}, ChangeSet: a.Set.Document, Members: []report.Member{{Member: "net"}}}
-	if got := a.Total().ChangeSet.Entries; len(got) != 2 || got[0].Address != "thing.old" || got[1].Action != changeset.Create {
+	if got := Total(a).ChangeSet.Entries; len(got) != 2 || got[0].Address != "thing.old" || got[1].Action != changeset.Create {
 		t.Errorf("entries %+v, want thing.old unchanged and thing.n0 created", got)
 	}
 }
@@ -87,14 +89,24 @@ func TestATotalCountsWhatAFailedAttemptDid(t *testing.T) {
 		{Address: "thing.gone", Action: "delete", Result: record.Result{Outcome: record.OutcomeApplied}},
 		{Address: "thing.late", Action: "update", Result: record.Result{Outcome: record.OutcomeNotStarted}},
 	}}
-	a := kept(t)
-	a.Before.Plans = []AppliedPlan{appliedPlanOf(failed)}
+	a := running(t)
+	a.Before.Plans = []applying.AppliedPlan{applying.AppliedPlanOf(failed)}
 	entries, _ := planOf("cc")
 	a.Set.Document = &changeset.Document{Members: []changeset.Member{{Member: "net", Status: changeset.Planned}}, Entries: entries}
 	a.Report = report.Report{Status: report.Applied, Green: &report.Green{}, ChangeSet: a.Set.Document, Members: []report.Member{{Member: "net"}}}
 	stagetest.Must(t, a.State.Start("net"))
 	stagetest.Must(t, a.State.Settle("net", run.Outcome{}))
-	if got := a.Total().Members[0].Counts; got != (report.Counts{Create: 1, Replace: 1, Delete: 1}) || Uncounted(a) {
+	if got := Total(a).Members[0].Counts; got != (report.Counts{Create: 1, Replace: 1, Delete: 1}) || Uncounted(a) {
 		t.Errorf("counts %+v, uncounted %t", got, Uncounted(a))
 	}
+}
+
+// running returns an apply whose root net may start.
+func running(t *testing.T) *applying.Apply {
+	t.Helper()
+	units := []run.Unit{{Member: "net", Component: "net"}}
+	state, err := run.New(run.Config{Waves: [][]string{{"net"}}, Units: units})
+	stagetest.Must(t, err)
+	set := &planning.PlanSet{Members: map[string]*planning.PlannedMember{"net": {Component: "net"}}, Units: units}
+	return &applying.Apply{Pass: applying.Pass{Set: set, State: state}}
 }

@@ -1,9 +1,12 @@
-package applying
+// Package runview turns a stored apply into what notes, pages and summaries show. Its functions decide nothing
+// about what applies.
+package runview
 
 import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/gate"
@@ -12,11 +15,11 @@ import (
 )
 
 // Asked returns the plans at the gates that an approval can open or has opened. The report has only the main plan.
-func (a *Apply) Asked() (all []note.Asked) {
-	scope := a.shownScope()
-	for _, g := range Gates(a) {
+func Asked(a *applying.Apply) (all []note.Asked) {
+	scope := shownScope(a)
+	for _, g := range applying.Gates(a) {
 		if g.Kind == applygates.Hotfix {
-			g.Plan = a.hotfixWith(g.Digest)
+			g.Plan = a.HotfixWith(g.Digest)
 		}
 		if g.Plan == nil || g.Pass == nil && g.Kind != applygates.Hotfix {
 			continue
@@ -32,20 +35,18 @@ func (a *Apply) Asked() (all []note.Asked) {
 	return all
 }
 
-// NoteMessage is the report's message without the stops and gates of roots, which a note lays out itself.
-func (a *Apply) NoteMessage() string {
-	switch status := a.Status; {
-	case len(a.Stops)+len(a.Gates.OfKind(applygates.Root)) == 0, status == report.Planned, status == report.Refused:
-		return a.Message
-	case a.Passes() == nil:
-		return a.notStarted()
+// NoteMessage returns the report's message without the stops and gates of roots, which a note lays out itself.
+func NoteMessage(a *applying.Apply) string {
+	hasStoppedRoots := len(a.Stops) > 0 || len(a.Gates.OfKind(applygates.Root)) > 0
+	if !hasStoppedRoots || a.Report.Status == report.Planned || a.Report.Status == report.Refused {
+		return a.Report.Message
 	}
-	return a.withCancel(a.endMessage())
+	return applying.MessageWithoutStops(a)
 }
 
 // SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
-func SignFlags(a *Apply, p guards.Policy) string {
-	for _, g := range ClosedGates(a) {
+func SignFlags(a *applying.Apply, p guards.Policy) string {
+	for _, g := range applying.ClosedGates(a) {
 		if p.Rule(g.Op, g.Name).Signed() || a.Policy.Rule(g.Op, g.Name).Signed() {
 			return report.SignFlags("")
 		}
@@ -55,21 +56,21 @@ func SignFlags(a *Apply, p guards.Policy) string {
 
 // Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
 // review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
-func (a *Apply) Ask(p guards.Policy) note.Ask {
+func Ask(a *applying.Apply, p guards.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Unenforced: p.Refuse, SignFlags: SignFlags(a, p), DeclaredIn: p.Env.DeclaredIn}
 	ask.Central = p.Env.Central
 	approvers := gate.Approvers{Env: p.Env}
 	ask.Approvers, ask.Deadlock = approvers.Common(), approvers.Deadlock() != ""
-	closed := ClosedGates(a)
+	closed := applying.ClosedGates(a)
 	if len(closed) > 0 {
 		ask.Missing = closed[0].Missing
 	}
-	scope := a.shownScope()
+	scope := shownScope(a)
 	rule := scope.WholeRule()
 	if rule == nil {
 		return ask
 	}
-	ask.Review = a.Status == report.Waiting
+	ask.Review = a.Report.Status == report.Waiting
 	if len(closed) > 0 {
 		first := closed[0]
 		ask.Review = ask.Review && scope.NeedsReview(first.Kind) && len(scope.ReviewedPulls(first.Plan.Document)) > 0
@@ -84,11 +85,11 @@ func (a *Apply) Ask(p guards.Policy) note.Ask {
 }
 
 // AuthorsAt returns those whom the review rule excludes at a gate.
-func (a *Apply) AuthorsAt(g GatedPlan) []string {
+func AuthorsAt(a *applying.Apply, g applying.GatedPlan) []string {
 	if g.Plan == nil {
 		return nil
 	}
-	scope := a.shownScope()
+	scope := shownScope(a)
 	rule := scope.WholeRule()
 	if rule == nil {
 		return nil
@@ -99,14 +100,8 @@ func (a *Apply) AuthorsAt(g GatedPlan) []string {
 	return rule.Authors
 }
 
-// changes reports whether the main pass changes a member.
-func (a *Apply) changes(member string) bool {
-	planned := a.Set.Members[member]
-	return planned != nil && !planned.Planned.NoChanges
-}
-
 // shownScope has the approvals of merges as the apply found them.
-func (a *Apply) shownScope() applygates.Scope {
+func shownScope(a *applying.Apply) applygates.Scope {
 	scope := a.Scope()
 	scope.Approved = func(m record.Merge) bool { return applygates.FoundApproved(a.Report, m) }
 	scope.Settled = func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) }

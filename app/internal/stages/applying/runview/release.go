@@ -1,4 +1,4 @@
-package applying
+package runview
 
 import (
 	"cmp"
@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -27,8 +27,8 @@ type Shut struct {
 }
 
 // ShutGates returns the closed gates of the release, its rounds, waves and components.
-func (a *Apply) ShutGates() (all []Shut) {
-	for _, g := range Gates(a) {
+func ShutGates(a *applying.Apply) (all []Shut) {
+	for _, g := range applying.Gates(a) {
 		if g.State != applygates.Closed {
 			continue
 		}
@@ -39,47 +39,14 @@ func (a *Apply) ShutGates() (all []Shut) {
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
 		all = append(all, Shut{Set: g.Plan, GateAnswer: guards.WithPlan(guards.GateAnswer{
 			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
-			Sources: g.Plan.Side().Hash(), SignFlags: guards.SignFlags(a.approvalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
+			Sources: g.Plan.Side().Hash(), SignFlags: guards.SignFlags(a.ApprovalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
 		}, g.Plan.Side())})
 	}
 	return all
 }
 
-// planFailure returns the plan failure that blocks the release.
-func (a *Apply) planFailure() string {
-	for _, m := range a.Report.Members {
-		if m.Status == report.MemberPlanFailed {
-			return "planning " + m.Member + " failed, so nothing is released: " + m.Error
-		}
-	}
-	return "planning failed, so nothing is released: " + a.Message
-}
-
-// printRelease prints the release's contents.
-func (a *Apply) printRelease(session *planning.Session) {
-	session.Progress(fmt.Sprintf("release of %s to %s, since %s", a.Commit, a.Policy.Env.Name, a.Base))
-	for _, m := range a.Included {
-		switch {
-		case m.PR == nil:
-			session.Progress(fmt.Sprintf("  %s, merged by no pull request", project.Short(m.Commit)))
-		case m.Invalid != "":
-			session.Progress(fmt.Sprintf("  %s, #%d, not approved: %s", project.Short(m.Commit), *m.PR, m.Invalid))
-		case len(m.ApprovedBy) > 0:
-			session.Progress(fmt.Sprintf("  %s, #%d, approved by %s", project.Short(m.Commit), *m.PR, strings.Join(m.ApprovedBy, ", ")))
-		default:
-			session.Progress(fmt.Sprintf("  %s, #%d", project.Short(m.Commit), *m.PR))
-		}
-	}
-	for i, wave := range a.Set.Selection.Waves {
-		session.Progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
-	}
-	if !a.digest().IsZero() {
-		session.Progress(fmt.Sprintf("plan: %s", a.digest()))
-	}
-}
-
-// Results returns the component results of a release.
-func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
+// ReleaseResults returns the component results of a release.
+func ReleaseResults(a *applying.Apply) (*fanout.Run, executor.Rollout, error) {
 	plan, err := a.Release.Plan(a)
 	if err != nil {
 		return nil, executor.Rollout{}, err
@@ -87,7 +54,7 @@ func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 	r, _ := fanout.NewRun(plan, nil)
 	var out executor.Rollout
 	for _, name := range plan.Order() {
-		result, settled := a.componentResult(name)
+		result, settled := componentResult(a, name)
 		if !settled {
 			continue
 		}
@@ -99,7 +66,7 @@ func (a *Apply) Results() (*fanout.Run, executor.Rollout, error) {
 }
 
 // componentResult returns a component's result; settled is false if it was not reached.
-func (a *Apply) componentResult(name string) (result executor.ComponentResult, settled bool) {
+func componentResult(a *applying.Apply, name string) (result executor.ComponentResult, settled bool) {
 	result = executor.ComponentResult{Component: name, Status: fanout.OK, Records: []executor.StepRecord{}}
 	if closed := a.Gates.AnswerFor(name); closed != nil {
 		result.Gate = new(*closed)

@@ -1,21 +1,20 @@
-package applying
+package runview
 
 import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/rootstate"
-	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// ToldRange is [RangeOf] for notes and comments. A root has also applied what it applied in an environment that is gone,
+// ToldRange is [applying.RangeOf] for notes and comments. A root has also applied what it applied in an environment that is gone,
 // so the move of its state is no part of those merges.
-func ToldRange(a *Apply) rootstate.Range {
-	r := RangeOf(a)
+func ToldRange(a *applying.Apply) rootstate.Range {
+	r := applying.RangeOf(a)
 	if a.Set == nil {
 		return r
 	}
@@ -31,17 +30,13 @@ func ToldRange(a *Apply) rootstate.Range {
 }
 
 // StoryRun returns what a merge's story needs to know of an apply.
-func StoryRun(a *Apply, running bool) story.Run {
-	told := story.Run{Range: ToldRange(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.ByRoot(), Running: running}
-	if running && Admits(a) {
-		told.Reserved = Reserved(a)
+func StoryRun(a *applying.Apply, running bool) story.Run {
+	told := story.Run{Range: ToldRange(a), Report: Total(a), Stops: a.Stops, ByRoot: a.ByRoot(), Running: running}
+	if running && applying.Admits(a) {
+		told.Reserved = applying.Reserved(a)
 	}
 	if running && len(a.Stops)+len(told.Reserved) > 0 { // some merges may have applied, or know why they wait
-		now := *a
-		now.Report = a.SoFar()
-		now.reportStops()
-		now.reportCancelledSteps(nil)
-		told.Report = now.withFinishedPlans()
+		told.Report = withFinishedPlans(a, applying.SoFarWithStops(a))
 	}
 	for _, p := range a.Later {
 		if p.Set != nil && p.Set.Document != nil {
@@ -51,32 +46,12 @@ func StoryRun(a *Apply, running bool) story.Run {
 	return told
 }
 
-// finishedNotices returns what later stories repeat of this run, as Changes.Notices. It is nil if no member has finished.
-func (a *Apply) finishedNotices() map[string][]string {
-	finished := map[string]bool{}
-	for _, m := range a.Passes().Members() {
-		if m.Status == run.Applied || m.Status == run.NoChanges && a.Stops[m.Member].Cause == "" {
-			finished[m.Member] = true
-		}
-	}
-	if len(finished) == 0 {
-		return nil
-	}
-	notices := map[string][]string{}
-	for _, text := range a.Report.StateChanges {
-		if member := a.Report.SubjectOf(text); member == "" || finished[member] {
-			notices[member] = append(notices[member], redact.Text(text))
-		}
-	}
-	return notices
-}
-
 // Passed returns the pull requests for which a running apply has nothing left to do, while it continues for others.
-func Passed(a *Apply) (pulls []int) {
-	if !Admits(a) || len(a.Merges) < 2 {
+func Passed(a *applying.Apply) (pulls []int) {
+	if !applying.Admits(a) || len(a.Merges) < 2 {
 		return nil
 	}
-	told := story.Run{Range: ToldRange(a), Reserved: Reserved(a)}
+	told := story.Run{Range: ToldRange(a), Reserved: applying.Reserved(a)}
 	for _, m := range told.Merges {
 		if m.PR != nil && told.HasPassed(m) {
 			pulls = append(pulls, *m.PR)
@@ -86,15 +61,15 @@ func Passed(a *Apply) (pulls []int) {
 }
 
 // Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.
-func Untouched(a *Apply, commit string) bool {
-	m := a.mergeAt(commit)
+func Untouched(a *applying.Apply, commit string) bool {
+	m := a.MergeAt(commit)
 	return m != nil && m.Status == string(report.Nothing)
 }
 
 // AsTold returns a copy of an apply, for display, that has a story's report and only the gates of roots that it offers.
-func AsTold(a *Apply, s story.Story) *Apply {
+func AsTold(a *applying.Apply, s story.Story) *applying.Apply {
 	told := a.ShownWith(s.Report)
-	told.Gates = told.Gates.Without(func(g AskedGate) bool {
+	told.Gates = told.Gates.Without(func(g applying.AskedGate) bool {
 		isOffered := slices.ContainsFunc(s.Report.Rounds, func(r report.Round) bool { return r.Gate == g.Name })
 		return g.Kind == applygates.Root && !isOffered
 	})
@@ -110,15 +85,15 @@ func AsTold(a *Apply, s story.Story) *Apply {
 }
 
 // AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
-func AppliedEarlier(a *Apply, commit string) bool {
-	r := RangeOf(a)
+func AppliedEarlier(a *applying.Apply, commit string) bool {
+	r := applying.RangeOf(a)
 	reached := slices.ContainsFunc(a.Members, func(member string) bool { return r.HasApplied(member, commit) })
 	return reached && !slices.Contains(r.Carried(a.Members...), commit)
 }
 
 // Pulls returns the pull requests that an apply's result is about, and apart from them those that it
 // has applied in full although other roots are stopped.
-func Pulls(a *Apply) (pulls, applied []int) {
+func Pulls(a *applying.Apply) (pulls, applied []int) {
 	for _, m := range a.Included {
 		switch {
 		case m.PR == nil || AppliedEarlier(a, m.Commit):
