@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -249,7 +250,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	if failure != nil {
 		interrupted(&a.Report, a.Passes(), failure)
 	}
-	for _, w := range a.AllWarnings() {
+	for _, w := range runview.AllWarnings(a) {
 		h.out().warnf("%s", w)
 	}
 	r := h.poster(where, o.served, notIsolated)
@@ -274,7 +275,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 		return errors.Join(failure, err)
 	}
 	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
-		r.CI().Publish(ctx, c.site, slices.Concat(applying.Pulls(a)), result)
+		r.CI().Publish(ctx, c.site, slices.Concat(runview.Pulls(a)), result)
 	}
 	err := h.out().conclude(o.CommonOptions, out)
 	switch {

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
@@ -154,7 +155,7 @@ func (term printer) printDrift(env string, result drift.Result) {
 }
 
 func (term printer) printCorrection(a *applying.Apply) {
-	for _, w := range a.AllWarnings() {
+	for _, w := range runview.AllWarnings(a) {
 		term.warnf("%s", w)
 	}
 	term.sayf("correction %d: %s", a.Correction.Number, a.Report.Status)
@@ -167,10 +168,10 @@ func (term printer) printCorrection(a *applying.Apply) {
 			term.printChanges(plans, m.Member, "  ")
 		}
 		if len(a.Policy.Refuse) == 0 {
-			term.sayOffer("", toApprove, applying.OfferAt(a, g))
+			term.sayOffer("", toApprove, runview.OfferAt(a, g))
 		}
 	}
-	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved || len(a.Missing) > 0) {
+	if a.Report.Message != "" && (!waiting || a.Gates.Main().Code != gate.CodeNotApproved || len(a.Gates.Main().Missing) > 0) {
 		term.sayf("%s", a.Report.Message)
 	}
 	if waiting {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
@@ -19,7 +20,7 @@ func TestTheTerminalShowsAllThatItOffers(t *testing.T) {
 		w := offertest.At(t, kind)
 		var out strings.Builder
 		h := &Host{Stdout: &out, Stderr: &out}
-		h.out().summary(outcome{report: w.Report, note: note.Input{Report: w.Report, Asked: w.Asked()}}, "out")
+		h.out().summary(outcome{report: w.Report, note: note.Input{Report: w.Report, Asked: runview.Asked(w.Apply)}}, "out")
 		w.CheckOrigins(t, "an apply", out.String())
 
 		out.Reset()

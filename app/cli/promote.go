@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/report"
@@ -151,7 +152,7 @@ func (c *checkout) onlyEnv(ctx context.Context, commit string) (string, error) {
 
 // finishPromote says how a promote ended and turns it into an exit code.
 func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error) error {
-	for _, w := range a.AllWarnings() {
+	for _, w := range runview.AllWarnings(a) {
 		h.out().warnf("%s", w)
 	}
 	if a.Release.AppliesOnMerge {
@@ -175,11 +176,11 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 	}
 	e := ended{options: DeployOptions{JSON: o.JSON}, plans: map[string]string{}, release: release, failure: stopped, what: "promote"}
 	var err error
-	e.run, e.out, err = a.Results()
+	e.run, e.out, err = runview.ReleaseResults(a)
 	if err != nil {
 		return errors.Join(stopped, err)
 	}
-	for _, g := range a.ShutGates() {
+	for _, g := range runview.ShutGates(a) {
 		switch {
 		case !g.OfComponent:
 			e.waits = append(e.waits, waitingAt{GateAnswer: g.GateAnswer, Approve: approveLine(g.GateAnswer, plansDir(o.Output, a, g))})
@@ -221,7 +222,7 @@ func releaseOf(a *applying.Apply) *releaseResult {
 }
 
 // plansDir is where the plans that a gate binds are left.
-func plansDir(output string, a *applying.Apply, g applying.Shut) string {
+func plansDir(output string, a *applying.Apply, g runview.Shut) string {
 	if g.Set == a.Set {
 		return output
 	}
@@ -237,7 +238,7 @@ func (proc process) keepRelease(o PromoteOptions, a *applying.Apply) error {
 	if err := proc.keepWaiting(o.Output, a.Set.Document, a.Set.Shown()); err != nil {
 		return err
 	}
-	for _, g := range a.ShutGates() {
+	for _, g := range runview.ShutGates(a) {
 		if g.Set == nil {
 			continue
 		}

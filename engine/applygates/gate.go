@@ -21,37 +21,38 @@ const (
 
 // Gate is one gate of an apply or a release, with its state when it was last checked.
 type Gate struct {
-	Kind     Kind
-	Op, Name string
+	Kind Kind   `json:"kind"`
+	Op   string `json:"op"`
+	Name string `json:"name"`
 	// Base is the configured gate that a round's or a wave's gate is named after. Number is that round or wave.
-	Base   string
-	Number int
+	Base   string `json:"base,omitempty"`
+	Number int    `json:"number,omitempty"`
 	// Component is set if the gate is about one component. It is empty at the gate of all uncovered roots.
-	Component string
+	Component string `json:"component,omitempty"`
 	// Digest is that of the plan at the gate.
-	Digest digest.Digest
-	State  State
+	Digest digest.Digest `json:"digest"`
+	State  State         `json:"state"`
 
 	// Approval is what opened the gate.
-	Approval Approval
+	Approval Approval `json:"approval,omitzero"`
 
 	// Code, Reason and Missing say why the gate is closed. See [Explain] for Reason.
-	Code    gate.Code
-	Reason  string
-	Missing []gate.Need
+	Code    gate.Code   `json:"code,omitempty"`
+	Reason  string      `json:"reason,omitempty"`
+	Missing []gate.Need `json:"missing,omitempty"`
 	// Unenforced names the settings that chant could not enforce when it first checked the gate. They keep the gate closed.
-	Unenforced []string
+	Unenforced []string `json:"unenforced,omitempty"`
 }
 
 // Approval identifies the approved plan that opened a gate.
 type Approval struct {
 	// Digest differs from the gate's if an earlier plan covers what is left to apply.
-	Digest digest.Digest
+	Digest digest.Digest `json:"digest"`
 	// Sources is the source hash that the approval named. Later checks need an approval with the same hash.
-	Sources string
-	By      []string
+	Sources string   `json:"sources,omitempty"`
+	By      []string `json:"by,omitempty"`
 	// Approver is set if only this user's approval was used, as part of a quorum; see [record.Gate].
-	Approver string
+	Approver string `json:"approver,omitempty"`
 }
 
 // MembersOf returns the members of a plan, or nil for a nil plan.

@@ -7,7 +7,7 @@ const separately = "TestRootsAdvanceSeparately|TestTheReviewRuleByRoot"
 // byRoot break the rules of roots that advance separately, of freezes, and of environments in order.
 var byRoot = []mutant{
 	{name: "a root that is ahead is compared with the base", function: "due", old: "since.Base = base", new: "_ = base", killers: "./app/internal/e2e/stages", run: separately},
-	{name: "every run retries a failed root", function: "readHolds", old: "news.Repeats() &&", new: "", killers: "./app/internal/e2e/stages", run: separately},
+	{name: "every run retries a failed root", function: "isRetry", old: "news.Repeats() &&", new: "", killers: "./app/internal/e2e/stages", run: separately},
 	{name: "an author's approval is enough for their own merge", function: "lacksQuorum", old: "return !q.byMember && len(q.unreviewed(all, ballots)) > 0", new: "return false", killers: "./app/internal/e2e/stages", run: separately},
 	{name: "a freeze does not stop a running apply", function: "checkFreezes", old: "i < 0", new: "i < len(s.Roots)", killers: "./app/internal/e2e/stages", run: "TestAFreezeStops"},
 	{name: "a killed replacement runs again", function: "advance", old: "r.Status == record.RepairRunning", new: "false", killers: "./app/internal/e2e/stages", run: "TestReplacements"},

@@ -64,8 +64,8 @@ var deployed = []mutant{
 		killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
-		name: "promote: what was held back needs no round", function: "allowed",
-		old: "case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:", new: "case false && held:", killers: "./cmd/chant", run: "TestScripts/promote$",
+		name: "promote: what was held back needs no round", function: "coverInRelease",
+		old: "case held && !hasOpenRound(a, m.Member) && len(roundGate(a, m.Member)) > 0:", new: "case false && held:", killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: a part of a release is a release", function: "lastGates",

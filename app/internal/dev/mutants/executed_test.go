@@ -10,7 +10,7 @@ var executed = []mutant{
 	},
 	{
 		name: "apply: a last gate does not hold dependents", function: "gatesBefore",
-		old: "a.trailingGates(c.Dependencies())", new: "a.trailingGates(nil)", killers: "./app/cli", run: "TestComponentGatesHold",
+		old: "trailingGates(a, c.Dependencies())", new: "trailingGates(a, nil)", killers: "./app/cli", run: "TestComponentGatesHold",
 	},
 	{
 		name: "apply: a commit is recorded before its last gate opens", function: "lastGates",

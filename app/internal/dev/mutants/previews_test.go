@@ -6,7 +6,7 @@ package mutants
 var previews = []mutant{
 	{
 		name: "preview: a plan need not match its preview", function: "nextPass",
-		old: "covered = a.uncoverReshaped(covered, set)", new: "", killers: "./app/cli",
+		old: "covered = uncoverReshaped(a, covered, set)", new: "", killers: "./app/cli",
 	},
 	{
 		name: "rest: a moved target is applied", function: "Apply",

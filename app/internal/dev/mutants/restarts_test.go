@@ -14,6 +14,6 @@ var restarts = []mutant{
 	{name: "a request releases a step that nobody was told about", function: "ReleaseLost", old: "step.Lost &&", new: "true &&", killers: "./engine/rootstate", run: "TestARequestReleasesOnly"},
 	{name: "a wave starts after the lease is gone", function: "fetch", old: "ex.lease.Verify(ctx)", new: "ex.lease.Live()", killers: "./app/internal/e2e/stages", run: "TestALostLeaseStops"},
 	{name: "a stopping server starts its next root", function: "stop", old: "cancel(errStopping)", new: "_ = cancel", killers: soundnessPackage, run: "TestAStoppingServerServes"},
-	{name: "an unseen success stays unknown", function: "confirm", old: "root.Outcome == record.OutcomeUnknown", new: "false", killers: soundnessPackage, run: "TestAnApplyThatNobodySawSucceed"},
+	{name: "an unseen success stays unknown", function: "confirmUnknown", old: "root.Outcome == record.OutcomeUnknown", new: "false", killers: soundnessPackage, run: "TestAnApplyThatNobodySawSucceed"},
 	{name: "a restored run ignores the ledger", function: "catchUp", old: "recorded.Ended && open", new: "recorded.Ended && open && false", killers: soundnessPackage, run: "TestARestoredDatabase"},
 }

@@ -58,14 +58,14 @@ var resumed = []mutant{
 	{name: "resume: a field of another version", function: "Parse", old: "in.DisallowUnknownFields()", new: "", killers: "./engine/resume"},
 	{
 		name: "resume: a record forgets what moved", function: "followRecord",
-		old: "a.holdMoved(name, movedSince(m, plannedWith(then)))", new: "_ = then", killers: "./app/internal/stages/applying", run: "TestChangedInputNeedsARoundUntilApplied",
+		old: "holdMoved(a, name, movedSince(m, plannedWith(then)))", new: "_ = then", killers: "./app/internal/stages/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{
-		name: "resume: a record knows what moved as it is now", function: "reads",
+		name: "resume: a record knows what moved as it is now", function: "readsToRecord",
 		old: "out[name][i].Hash = was.Hash", new: "_ = i", killers: "./app/internal/stages/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{
-		name: "resume: what moved and failed is forgotten", function: "follow",
+		name: "resume: what moved and failed is forgotten", function: "followEarlier",
 		old: "len(moved[m.Member]) > 0 ||", new: "", killers: "./app/internal/stages/applying", run: "TestChangedInputNeedsARoundUntilApplied",
 	},
 	{

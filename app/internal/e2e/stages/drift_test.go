@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -138,7 +139,7 @@ func TestARequestedCorrection(t *testing.T) {
 			e.freeze("c")
 			e.planner.state["b"], e.planner.state["c"] = "9", "9"
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
-			e.contains(fmt.Sprint(e.repairs(record.RepairDone, 0).Apply.AllWarnings()), "leaves it out")
+			e.contains(fmt.Sprint(runview.AllWarnings(e.repairs(record.RepairDone, 0).Apply)), "leaves it out")
 			e.ends(0, "11119")
 		},
 		"needs a new approval when the drift returns or changes": func(e *estate) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -29,7 +30,7 @@ func TestRulesThatChangeDuringARun(t *testing.T) {
 				e.t.Error("a server would not plan again")
 			}
 			a := endsAt(e, merge, 3, "21111")
-			e.contains(fmt.Sprint(a.AllWarnings()), changed)
+			e.contains(fmt.Sprint(runview.AllWarnings(a)), changed)
 			e.check(e.approveRoot("carol", "", a))
 			endsAt(e, merge, 0, "21122")
 		},

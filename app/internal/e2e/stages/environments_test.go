@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -47,7 +48,7 @@ func (e *estate) applyIn(env string, want report.Status) *applying.Apply {
 	a, err := e.tryApply(applying.ApplyInput{Env: env})
 	e.check(err)
 	if a.Report.Status != want {
-		e.t.Fatalf("%s is %s, want %s: %s %v", env, a.Report.Status, want, a.Report.Message, a.AllWarnings())
+		e.t.Fatalf("%s is %s, want %s: %s %v", env, a.Report.Status, want, a.Report.Message, runview.AllWarnings(a))
 	}
 	return a
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/engine"
@@ -49,8 +50,8 @@ type attempt func() (succeeded bool, waits *guards.GateAnswer)
 
 func (e *estate) outcome(a *applying.Apply, err error) (bool, *guards.GateAnswer) {
 	e.check(err)
-	if a.Release != nil && len(a.ShutGates()) > 0 {
-		return false, &a.ShutGates()[0].GateAnswer
+	if a.Release != nil && len(runview.ShutGates(a)) > 0 {
+		return false, &runview.ShutGates(a)[0].GateAnswer
 	}
 	if closed := applying.ClosedGates(a); len(closed) > 0 {
 		return false, &guards.GateAnswer{Op: a.Op, Gate: closed[0].Name, Digest: closed[0].Digest, Sources: closed[0].Plan.Side().Hash()}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
@@ -52,7 +53,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			passIdle(e)
 			e.planner.state["b"] = "7"
 			a := correctB(e)
-			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
+			e.contains(strings.Join(runview.AllWarnings(a), ""), unreviewedWarning)
 			e.check(e.approveAs("bob", a))
 			e.contains(correctB(e).Report.Message, "did not write #1")
 			e.check(e.approveAs("alice", a))
@@ -65,7 +66,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			passIdle(e)
 			e.askToReplace("a.b")
 			r := e.repairs(record.RepairWaiting, 0)
-			e.contains(strings.Join(r.Apply.AllWarnings(), ""), unreviewedWarning)
+			e.contains(strings.Join(runview.AllWarnings(r.Apply), ""), unreviewedWarning)
 			e.check(e.approveRepair("bob", r))
 			e.repairs(record.RepairWaiting, 0)
 			e.check(e.approveRepair("carol", r)) // who asked for it
@@ -85,7 +86,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.approveAndMerge(2)
 			e.revoke("pr-1")
 			a := e.waits("111", cover.CodeHeld)
-			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
+			e.contains(strings.Join(runview.AllWarnings(a), ""), unreviewedWarning)
 			e.check(e.approveRoot("alice", "", a))
 			e.ends(0, "11121")
 			namesIdle(e, 3, "b = 2", "b = 3", false)

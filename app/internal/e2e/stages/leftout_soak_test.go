@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -54,7 +55,7 @@ func TestAnApplyNamesTheChangesThatALeftOutRootMisses(t *testing.T) {
 			t.Parallel()
 			e := newRuledEstate(t)
 			tt.play(e)
-			warnings := fmt.Sprint(e.has(0, tt.state).AllWarnings())
+			warnings := fmt.Sprint(runview.AllWarnings(e.has(0, tt.state)))
 			missed := strings.Join(storedStates(e).Missed[e.forge.pulls[1].MergeCommit], " ")
 			if missed != tt.missed || strings.Contains(warnings, "misses the change of #1") != (missed != "") {
 				t.Errorf("missed %q, want %q: %s", missed, tt.missed, warnings)
@@ -73,7 +74,7 @@ func TestALeftOutStateStaysInItsEnvironment(t *testing.T) {
 	for name, play := range map[string]func(*estate){
 		"until it approves the move, and ends the freeze": func(e *estate) {
 			copyToDev(e)
-			e.contains(fmt.Sprint(e.applyIn("dev", report.Nothing).AllWarnings()), "its state belongs to environment prod")
+			e.contains(fmt.Sprint(runview.AllWarnings(e.applyIn("dev", report.Nothing))), "its state belongs to environment prod")
 			e.open(e.has(3, "1,1,"))
 			e.contains(e.has(3, "1,1,").Report.Message, "copy is frozen")
 			e.editHolds(func(h *record.Holds) { h.Release([]string{"b"}, record.Frozen) })

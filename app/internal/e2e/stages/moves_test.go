@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -22,7 +23,7 @@ func ownedByProd(e *estate) {
 func moveByBoss(e *estate, env string) {
 	e.t.Helper()
 	a := e.applyIn(env, report.Refused)
-	e.contains(strings.Join(a.AllWarnings(), "\n"), "approving this plan approves the move")
+	e.contains(strings.Join(runview.AllWarnings(a), "\n"), "approving this plan approves the move")
 	e.contains(fmt.Sprint(e.approveAs("alice", a)), "would not count")
 	e.check(e.approveAs("boss", a))
 	e.applyIn(env, report.Applied)

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards"
-	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
@@ -151,10 +150,11 @@ func (c *cell) resumedApply(settings string) attempt {
 	approve(c, guards.GateAnswer{Op: a.Op, Gate: a.Report.Gate, Digest: a.Report.Digest, Sources: a.Set.Shown().Hash()})
 
 	stop := errors.New("the server stops")
-	ctx := runctl.With(c.t.Context(), runctl.Options{Held: func(context.Context, []int) (string, error) { return "", stop }})
 	journal := &storedJournal{}
 	in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Dir: c.t.TempDir(), Journal: journal}
-	if _, err := applying.Run(ctx, c.Stage, in); !errors.Is(err, stop) || c.changed {
+	stopping := in
+	stopping.Held = func(context.Context, []int) (string, error) { return "", stop }
+	if _, err := applying.Run(c.t.Context(), c.Stage, stopping); !errors.Is(err, stop) || c.changed {
 		c.t.Fatalf("the apply was not interrupted: %v", err)
 	}
 	c.serve(c.guard.rule)

@@ -23,13 +23,15 @@ func startClock(after time.Duration, expire func()) *clock {
 func (c *clock) pause() (resume func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.pauses++; c.timer.Stop() {
+	c.pauses++
+	if c.timer.Stop() {
 		c.left -= time.Since(c.since)
 	}
 	return func() {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		if c.pauses--; c.pauses == 0 {
+		c.pauses--
+		if c.pauses == 0 {
 			c.since = time.Now()
 			c.timer.Reset(c.left)
 		}

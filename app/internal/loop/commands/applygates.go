@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/applygates"
@@ -54,7 +55,7 @@ func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err e
 		if err != nil {
 			return nil, err
 		}
-		scope := applying.StoredScope(&a)
+		scope := a.Scope()
 		for _, g := range applying.ClosedGates(&a) {
 			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
 			gates = append(gates, openGate{
@@ -140,7 +141,7 @@ func (f *applyGateFinder) hotfixPlan(ctx context.Context, at place, line report.
 		if !found {
 			break
 		}
-		if g, offered := applying.HotfixGate(run.Apply, line.Gate); offered && digest.Same(g.Digest, line.Digest) {
+		if g, offered := runview.HotfixGate(run.Apply, line.Gate); offered && digest.Same(g.Digest, line.Digest) {
 			return f.askedIn(ctx, run, g)
 		}
 	}
@@ -161,7 +162,7 @@ func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line rep
 // askedIn returns the plan at a gate of a stored run, for a reply.
 func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applying.GatedPlan) (note.Asked, error) {
 	l, err := gather.LapsesFact(run.Apply.Policy.Env.Name, run.Apply.Member).Load(ctx, f.Facts, f.client.Repo)
-	return applying.AskedAt(l.In(run).Apply, g), err
+	return runview.AskedAt(l.In(run).Apply, g), err
 }
 
 // pendingGates returns each gate that some ledger records name, with the newest plan that has waited there.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -94,7 +94,7 @@ func (h Handler) Press(ctx context.Context, client *repository.Client, p Press) 
 		refused = link.ReplaceAllString(strings.ReplaceAll(note.Refusal(*a.refused), "```", "`"), "$1 ($2)")
 	}
 	if p.Run.Apply != nil {
-		q.runPulls = slices.Concat(applying.Pulls(p.Run.Apply))
+		q.runPulls = slices.Concat(runview.Pulls(p.Run.Apply))
 		q.cmd.Env = p.Run.Apply.Report.Env
 	}
 	action := cmp.Or(string(q.cmd.Verb), "retry")

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -133,7 +134,7 @@ func (q *request) pullProgress(ctx context.Context) (map[report.Line]gateProgres
 // does not open a gate starts no run.
 func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[report.Line]gateProgress, error) {
 	closed := applying.ClosedGates(a)
-	if hotfix, found := applying.HotfixGate(a, q.cmd.Gate); found {
+	if hotfix, found := runview.HotfixGate(a, q.cmd.Gate); found {
 		closed = []applying.GatedPlan{hotfix}
 	}
 	if len(closed) == 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -77,7 +78,7 @@ func (r Reader) ofRun(ctx context.Context, client *repository.Client, run hostin
 	if run.Status == hosting.RunRunning || a.Fresh || wasNotGreen {
 		apply.Last = reconcile.Interrupted
 	}
-	atGate = (atGate || len(a.RootGates) > 0) && len(closed) > 0 // where roots apply separately, one may fail while another waits
+	atGate = (atGate || len(a.Gates.OfKind(applygates.Root)) > 0) && len(closed) > 0 // where roots apply separately, one may fail while another waits
 	mayUnblock := a.Report.Status == report.PlanFailed || atGate || len(a.Open) > 0
 	if apply.Last == reconcile.Interrupted || !mayUnblock {
 		return apply, nil

@@ -16,7 +16,8 @@ func TestAnApplyThatMissedARecordRunsAgain(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
-	a := &applying.Apply{Report: report.Report{Env: "prod", Status: report.PlanFailed, Green: &report.Green{Merges: []report.Merge{{Commit: commit}}}}}
+	a := new(applying.Apply).ShownWith(report.Report{Env: "prod", Status: report.PlanFailed, Green: &report.Green{Merges: []report.Merge{{Commit: commit}}}})
+	a.Policy.Env.Name = "prod"
 	due := func(want bool) {
 		t.Helper()
 		if apply, err := (Reader{Host: &hosting.Host{}}).ofRun(t.Context(), looptest.Cloned(t, remote), hosting.Run{Apply: a}); err != nil || apply.Due() != want {

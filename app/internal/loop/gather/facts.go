@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -147,7 +148,7 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 func (m *merge) findRun(ctx context.Context) error {
 	run, found, err := m.Store.RunCarrying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member, m.change.MergeCommit)
 	m.run = run
-	m.facts.Progress.Run = found && !applying.AppliedEarlier(run.Apply, m.change.MergeCommit)
+	m.facts.Progress.Run = found && !runview.AppliedEarlier(run.Apply, m.change.MergeCommit)
 	return err
 }
 

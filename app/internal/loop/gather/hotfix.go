@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/gate"
 )
 
@@ -24,7 +25,7 @@ func (m *merge) readHotfixes(ctx context.Context) error {
 		if !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() && l.Gate == h.Gate }) {
 			continue
 		}
-		g, offered := applying.HotfixGate(v.Ended, h.Gate)
+		g, offered := runview.HotfixGate(v.Ended, h.Gate)
 		if !offered {
 			continue
 		}

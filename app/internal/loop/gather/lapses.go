@@ -28,11 +28,11 @@ func (l Lapses) In(run hosting.Run) hosting.Run {
 	if l.Run != run.ID || l.Saves != run.Saves || len(l.Merges) == 0 || run.Apply.Report.Green == nil {
 		return run
 	}
-	shown := *run.Apply
-	shown.Report.Green = new(*shown.Report.Green)
-	shown.Report.Green.Merges = slices.Clone(l.Merges)
-	shown.Report.Green.Cover = slices.Clone(l.Cover)
-	run.Apply = &shown
+	shown := run.Apply.Report
+	shown.Green = new(*shown.Green)
+	shown.Green.Merges = slices.Clone(l.Merges)
+	shown.Green.Cover = slices.Clone(l.Cover)
+	run.Apply = run.Apply.ShownWith(shown)
 	return run
 }
 

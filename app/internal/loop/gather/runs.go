@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/record"
@@ -43,10 +44,10 @@ func (r Reader) RunView(repo engine.Repo, at place, policy guards.Policy, run ho
 }
 
 func (r Reader) wholeRun(repo engine.Repo, at place, policy guards.Policy, run hosting.Run) (mergestatus.Run, pullview.View) {
-	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
+	v := r.reportView(repo, at, policy, run, runview.Total(run.Apply), note.Story{})
 	facts := hosting.RunFacts(run, v.Note, r.RetryAdvice(at))
 	v.Note.Report.Green = withoutUntouched(v.Note.Report.Green, run.Apply)
-	if applying.Uncounted(run.Apply) {
+	if runview.Uncounted(run.Apply) {
 		const uncounted = " These counts leave out an earlier attempt; `chant why` lists its changes."
 		v.Note.Report.Message = strings.TrimSpace(v.Note.Report.Message + uncounted)
 		v.Message = strings.TrimSpace(v.Message + uncounted)
@@ -61,16 +62,16 @@ func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run
 	v := pullview.View{At: at, RunID: run.ID, Note: note.Input{
 		Report: shown, Story: s, Forge: repo.Instance,
 		RunURL: r.RunURL(run.ID, a.Report.Head), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
-		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: "Once approved, it applies automatically.",
+		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: runview.Ask(a, policy), Asked: runview.Asked(a), Then: "Once approved, it applies automatically.",
 	}}
 	if retry != hosting.RetryHint {
 		v.Note.Then = "Once approved, " + retry + "."
 	}
 	v.Note.ReviewURL = r.IfSignIn(repo, v.Note.RunURL)
-	v.Note.ApprovedBy = applying.ApproversByRoot(a)
+	v.Note.ApprovedBy = runview.ApproversByRoot(a)
 	v.Note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
-	v.Note.Report.Message = hosting.WithRetry(run, a.NoteMessage(), retry)
-	v.Message = strings.TrimPrefix(a.NoteMessage(), applying.NothingApplied)
+	v.Note.Report.Message = hosting.WithRetry(run, runview.NoteMessage(a), retry)
+	v.Message = strings.TrimPrefix(runview.NoteMessage(a), applying.NothingApplied)
 	v.Retry = hosting.RetryStep(run, retry)
 	if run.Status != hosting.RunRunning {
 		v.Ended = a
@@ -81,7 +82,7 @@ func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run
 // withoutUntouched leaves out the merges that had nothing to approve here, unless they are all. g may be nil.
 func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
 	rest := *cmp.Or(g, &report.Green{})
-	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool { return applying.Untouched(a, row.Commit) })
+	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool { return runview.Untouched(a, row.Commit) })
 	if len(rest.Merges) == 0 {
 		return g
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -57,7 +58,7 @@ func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at pl
 		account, v := undoneMerge(past, a.Report.Head)
 		return account, v, nil
 	}
-	run.Apply = applying.AsTold(a, s)
+	run.Apply = runview.AsTold(a, s)
 	if !s.Applying {
 		run.Status = hosting.RunEnded
 	}
@@ -96,7 +97,7 @@ func undoneMerge(past story.Past, commit string) (mergestatus.Account, pullview.
 }
 
 func readStoryRun(ctx context.Context, client *repository.Client, run hosting.Run) (story.Run, error) {
-	told := applying.StoryRun(run.Apply, run.Status == hosting.RunRunning)
+	told := runview.StoryRun(run.Apply, run.Status == hosting.RunRunning)
 	snap, err := client.Ledger.Fetched(ctx)
 	if err == nil {
 		told.Earlier, err = applying.EarlierRuns(snap, run.Apply)

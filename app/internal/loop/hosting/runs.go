@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/record"
@@ -94,7 +95,7 @@ func (run Run) Verdict() string { return RunCommitStatus(run, "").Summary }
 
 // RunCommitStatus is the status of a run's commit. That of a failed one ends with retry, if that is not empty.
 func RunCommitStatus(run Run, retry string) mergestatus.Status {
-	outcome, summary := RunFacts(run, note.Input{Report: run.Apply.Total()}, retry).Status()
+	outcome, summary := RunFacts(run, note.Input{Report: runview.Total(run.Apply)}, retry).Status()
 	return mergestatus.Status{Outcome: outcome, Summary: summary}
 }
 

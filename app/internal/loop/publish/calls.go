@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/repository"
-	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -26,7 +26,7 @@ func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, ch
 		return nil
 	}
 	reasons := hosting.CallsOf(v.Ended)
-	included := applying.ToldRange(v.Ended)
+	included := runview.ToldRange(v.Ended)
 	own := map[string]string{}
 	for root, reason := range reasons {
 		if slices.Contains(included.Pulls(root), change.Number) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
-	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/applygates"
@@ -20,7 +20,7 @@ func TestAnOpenPullRequestShowsAllThatItOffers(t *testing.T) {
 	in.Report.Status = report.Planned
 	in.Report.Approval.Includes = w.Report.Green.Merges
 	in.Report.Green = nil
-	in.Story.Inherited = applying.AskedAt(w.Apply, w.Gate).Origins.Parts
+	in.Story.Inherited = runview.AskedAt(w.Apply, w.Gate).Origins.Parts
 	delete(in.Story.Inherited, note.Part{Root: "app"})
 	delete(in.Story.Inherited, report.PartOf(changeset.Entry{Member: "app", Address: "app.size"}))
 	w.CheckOrigins(t, "the note", note.Render(in, note.Limit(engine.GitHub)))

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -78,7 +79,7 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	if a := result.Apply; a != nil {
 		shown.Behind = applying.LeftOut(a)
 		in = r.Reader().RunView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
-		in.Report.Message = a.NoteMessage()
+		in.Report.Message = runview.NoteMessage(a)
 		in.Then = "Once approved, it applies automatically."
 	}
 	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"

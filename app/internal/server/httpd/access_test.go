@@ -52,7 +52,7 @@ func (s *site) seed(id int64, name string, status report.Status) engine.Repo {
 		body := fmt.Sprintf(`{"schema":1,"run":{"id":"1","repo":"acme/%s"},"events":[{"type":"step","member":%[1]q},{"type":"run-done"}],"report":{"status":"failed"}}`, name)
 		return errors.Join(logErr, pullErr,
 			s.server.Repos.Upsert(ctx, tx, store.Repo{Repo: repo}),
-			f.NewJournal(repo, "prod", "").SaveTx(ctx, tx, a),
+			f.NewJournal(repo, "prod", "").SaveTx(ctx, tx, a.ShownWith(a.Report)),
 			s.server.Reports.Put(ctx, tx, store.Report{Repo: repo.FullName(), RunID: "1", Body: []byte(body)}, s.now))
 	}))
 	plan, err := report.New(report.Plan, doc, nil)

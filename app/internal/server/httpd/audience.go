@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/sql/store"
@@ -40,7 +41,7 @@ func (s shownRun) audience(closed []applying.GatedPlan, name string) audience {
 	if i < 0 {
 		return who
 	}
-	who.excluded = words.names(s.a.AuthorsAt(closed[i]))
+	who.excluded = words.names(runview.AuthorsAt(s.a, closed[i]))
 	if len(who.approvers) > 0 {
 		for _, need := range closed[i].Missing {
 			who.approvers = append(who.approvers, words.names(need.Owners)...)

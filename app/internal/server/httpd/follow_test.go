@@ -52,7 +52,7 @@ func newFollowed(t *testing.T, waves [][]string, dependsOn map[string][]string) 
 	}
 	kept := storage.New(db, time.Now)
 	f := &followed{t: t, db: db, ticks: make(chan time.Time), closing: make(chan struct{}), journal: kept.NewJournal(repo.Repo, "prod", "")}
-	f.apply = &applying.Apply{Pass: applying.Pass{Set: &planning.PlanSet{DependsOn: dependsOn}}, Report: report.Report{
+	f.apply = &applying.Apply{Pass: applying.Pass{Set: &planning.PlanSet{DependsOn: dependsOn, Selection: graph.Selection{Waves: waves}}}, Report: report.Report{
 		Stage: report.Apply, Env: "prod", Status: report.Planned, Head: strings.Repeat("a", 40), Selection: graph.Selection{Waves: waves},
 	}}
 	config := run.Config{Commit: strings.Repeat("a", 40), Env: "prod", Waves: waves, DependsOn: dependsOn}
@@ -80,7 +80,7 @@ func newFollowed(t *testing.T, waves [][]string, dependsOn map[string][]string) 
 
 func (f *followed) save() {
 	f.t.Helper()
-	if err := f.journal.Save(f.t.Context(), f.apply); err != nil {
+	if err := f.journal.Save(f.t.Context(), f.apply.ShownWith(f.apply.Report)); err != nil {
 		f.t.Fatal(err)
 	}
 }
@@ -107,7 +107,7 @@ func (f *followed) settle(name string, o run.Outcome) {
 func (f *followed) over() {
 	f.t.Helper()
 	f.apply.Report.Take(f.apply.Passes())
-	if err := f.db.InTx(f.t.Context(), func(tx *sql.Tx) error { return f.journal.SaveTx(f.t.Context(), tx, f.apply) }); err != nil {
+	if err := f.db.InTx(f.t.Context(), func(tx *sql.Tx) error { return f.journal.SaveTx(f.t.Context(), tx, f.apply.ShownWith(f.apply.Report)) }); err != nil {
 		f.t.Fatal(err)
 	}
 }

@@ -33,7 +33,7 @@ func TestListsOfRunsReadNoStates(t *testing.T) {
 			if err := repos.Upsert(t.Context(), tx, store.Repo{Repo: repo}); err != nil {
 				return err
 			}
-			if err := kept.NewJournal(repo, a.Report.Env, "").SaveTx(t.Context(), tx, a); err != nil {
+			if err := kept.NewJournal(repo, a.Report.Env, "").SaveTx(t.Context(), tx, a.ShownWith(a.Report)); err != nil {
 				return err
 			}
 			_, err := tx.ExecContext(t.Context(), "UPDATE runs SET state = x'00'")

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
@@ -52,8 +53,9 @@ func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	f.apply.Gates = applying.GateList{{Gate: applygates.Gate{Kind: applygates.Round, Op: f.apply.Op, Name: "pr-apply-round-2", Number: 2, Digest: d, State: applygates.Closed}, Later: 1}}
 	f.apply.Later = []*applying.Pass{{
-		Round: 2, State: again, Asked: &applying.Opened{Gate: "pr-apply-round-2", Digest: d}, Set: &planning.PlanSet{Document: doc},
+		Round: 2, State: again, Set: &planning.PlanSet{Document: doc},
 	}}
 	f.apply.Report.Op, f.apply.Report.Gate = "green-1", "pr-apply"
 	f.apply.Report.Rounds = []report.Round{{
@@ -102,7 +104,7 @@ func TestNoPageHasALineToCopyWhereNobodyCanApprove(t *testing.T) {
 	f.apply.Report.Status, f.apply.Report.Refusal = report.Refused, report.NotApproved
 	f.apply.Report.Green = &report.Green{Approve: report.Line{Op: "green-1", Gate: "pr-apply", Digest: d}.Comment()}
 	f.apply.Policy.Refuse = []string{"identity.gates.pr-apply"}
-	if err := f.db.InTx(t.Context(), func(tx *sql.Tx) error { return f.journal.SaveTx(t.Context(), tx, f.apply) }); err != nil {
+	if err := f.db.InTx(t.Context(), func(tx *sql.Tx) error { return f.journal.SaveTx(t.Context(), tx, f.apply.ShownWith(f.apply.Report)) }); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{fmt.Sprintf("/runs/%d", f.journal.ID()), "/gates", "/"} {
@@ -172,7 +174,9 @@ func TestTheRunPageShowsHowEachGatedWaveStandsWhileItRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	asked := applying.Opened{Gate: "release-wave-2", Digest: digest.Digest{}}
-	f.apply.Later = []*applying.Pass{{Wave: 2, State: second, Asked: &asked, Gates: []applying.Opened{asked}, ApprovedBy: []string{"github:bob"}, Set: &planning.PlanSet{}}}
+	wave := applygates.Gate{Kind: applygates.Wave, Op: f.apply.Op, Name: asked.Gate, Number: 2, State: applygates.Open, Approval: applygates.Approval{By: []string{"github:bob"}}}
+	f.apply.Gates = applying.GateList{{Gate: wave, Later: 1}}
+	f.apply.Later = []*applying.Pass{{Wave: 2, State: second, Opened: []applying.Opened{asked}, ApprovedBy: []string{"github:bob"}, Set: &planning.PlanSet{}}}
 	f.save()
 	html := f.page()
 	row := func(wave int, status, gate, decided, end string) string {

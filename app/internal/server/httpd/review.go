@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
@@ -47,7 +48,7 @@ func (s shownRun) addWarnings(g *pages.Gate, at applying.GatedPlan) {
 	if s.a.Correction != nil || at.Plan == nil {
 		return
 	}
-	for _, m := range applying.StoryRun(s.a, false).UnapprovedIn(rootsIn(at.Plan)) {
+	for _, m := range runview.StoryRun(s.a, false).UnapprovedIn(rootsIn(at.Plan)) {
 		merge := pages.Merge{Commit: m.Commit}
 		if m.PR != nil {
 			merge.Pulls = []*pages.PullLink{s.pull(*m.PR)}
@@ -82,7 +83,7 @@ func (h *runPages) addHotfixes(r *http.Request, page *pages.Run, shown shownRun,
 	for _, hotfix := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
 		if hotfix.Gate != askedGate(r) {
 			page.Hotfixes = append(page.Hotfixes, pages.Link{Text: hotfix.Component, URL: note.GateURL(runURL(run.ID), hotfix.Gate)})
-		} else if at, found := applying.HotfixGate(shown.a, hotfix.Gate); found {
+		} else if at, found := runview.HotfixGate(shown.a, hotfix.Gate); found {
 			g := shown.hotfix(hotfix, at)
 			about := commands.Press{Run: run, Approve: report.Line{Op: hotfix.Op, Gate: hotfix.Gate, Digest: hotfix.Digest}}
 			h.offerer.offers(r, &page.Frame, shown.repo, runURL(run.ID), about).gate(&g, "")

@@ -75,7 +75,7 @@ func (s *site) waitingRun(repo engine.Repo, env string, number int, edit func(*a
 	}
 	must(t, s.db.InLazyTx(ctx, func(tx *sql.Tx) error {
 		_, _, err := f.Subjects.Raise(ctx, tx, store.Subject{RepoKey: repo.Key(), Kind: store.SubjectPull, Name: fmt.Sprint(number)}, s.now)
-		return errors.Join(err, f.NewJournal(repo, env, "").SaveTx(ctx, tx, a),
+		return errors.Join(err, f.NewJournal(repo, env, "").SaveTx(ctx, tx, a.ShownWith(a.Report)),
 			f.SaveDrift(ctx, tx, repo.Key(), storage.Drift{Env: env, CheckedAt: s.now, Roots: []string{"dns"}, InSync: []string{"cdn"}}))
 	}))
 	state := fmt.Sprintf(`[{"env":%q,"title":"Change number %d","author":"author-%[2]d-x"}]`, env, number)

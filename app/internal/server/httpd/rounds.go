@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -39,7 +40,7 @@ func (s shownRun) gate() pages.Gate {
 	}
 	g.Needs = s.needs(g.Name)
 	g.Title = gateTitle(s.titlePulls(g.Pulls), storage.ChangedRoots(s.a.Report), s.reason(applygates.Gate{Kind: applygates.Main}))
-	g.SignFlags = applying.SignFlags(s.a, s.a.Policy)
+	g.SignFlags = runview.SignFlags(s.a, s.a.Policy)
 	if names := s.a.Policy.Refuse; len(names) > 0 {
 		g.Shut = report.NotEnforcedMessage(names)
 	}
@@ -94,7 +95,7 @@ func (s shownRun) offer(g *pages.Gate, stored string, at applying.GatedPlan) {
 }
 
 func (s shownRun) offerLine(g *pages.Gate, line report.Line, at applying.GatedPlan) {
-	o := note.NewOffer(line, applying.AskedAt(s.a, at))
+	o := note.NewOffer(line, runview.AskedAt(s.a, at))
 	g.Approve = o.Comment()
 	g.Named = namedIn(o)
 }

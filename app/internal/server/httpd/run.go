@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -43,7 +44,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 		Frame: h.out.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
 		Env: row.Env, Member: row.Member, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
-		Weight: pages.WeightOf(rep.ChangeSet), Named: pages.NamedOf(rep), Members: pages.MembersOf(rep, applying.ApproversByRoot(a)),
+		Weight: pages.WeightOf(rep.ChangeSet), Named: pages.NamedOf(rep), Members: pages.MembersOf(rep, runview.ApproversByRoot(a)),
 		WaveRows: pages.WaveRowsOf(rep), Groups: pages.GroupsOf(rep), Fallbacks: pages.FallbacksOf(rep),
 		Approvals: pages.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}
@@ -62,7 +63,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 	} else {
 		page.Ended = row.Updated
 	}
-	page.Approvals = slices.DeleteFunc(page.Approvals, func(m pages.Approval) bool { return applying.Untouched(a, m.Commit) })
+	page.Approvals = slices.DeleteFunc(page.Approvals, func(m pages.Approval) bool { return runview.Untouched(a, m.Commit) })
 	if err := h.runGates(r, &page, shown, kept); err != nil {
 		return nil, err
 	}
@@ -187,7 +188,7 @@ func (h *runPages) addActions(r *http.Request, page *pages.Run, shown shownRun, 
 	if rep := shown.rep; rep.Green != nil && rep.Green.Approve != "" && rep.Refusal == report.NotApproved {
 		page.Message = ""
 	} else if len(page.Asks) > 0 && rep.Refusal == report.PlanChanged {
-		page.Message = cmp.Or(shown.a.Closed, page.Message)
+		page.Message = cmp.Or(shown.a.Gates.Main().Reason, page.Message)
 	}
 	for _, g := range applying.ClosedGates(shown.a) {
 		page.Message = strings.TrimSpace(strings.Replace(page.Message, "At this gate, "+gate.WhyMissing(g.Missing).Message+".", "", 1))
@@ -250,5 +251,5 @@ func reportOf(run hosting.Run) report.Report {
 	if run.Status == hosting.RunRunning {
 		return run.Apply.SoFar()
 	}
-	return run.Apply.Total()
+	return runview.Total(run.Apply)
 }

@@ -68,10 +68,9 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return err
 	}
 	defer control.stop()
-	steps = w.holdSteps(steps, site, job, control)
 	steps = w.cancelSteps(steps, site.Repo, slot)
 	start := time.Now()
-	done, journal, err := w.apply(steps, site, a, slot, control)
+	done, journal, err := w.apply(steps, site, a, slot, control, w.holdSteps(site, job, control))
 	var held *lease.Held
 	var refusal *repository.Refusal
 	switch {
@@ -166,8 +165,9 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 }
 
 // apply resumes an interrupted apply of the environment, or else starts one.
-func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot, c *control) (*applying.Apply, *storage.Journal, error) {
-	in := applying.Beside(applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}, applying.Overlap{Lease: &s.env.lease})
+func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot, c *control, held runctl.Held) (*applying.Apply, *storage.Journal, error) {
+	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member, Held: held, Unattended: true}
+	in = applying.Beside(in, applying.Overlap{Lease: &s.env.lease})
 	running, err := w.runningIDs(ctx, a)
 	if err != nil {
 		return nil, nil, err

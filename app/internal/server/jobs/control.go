@@ -74,7 +74,7 @@ func (j *Jobs) control(ctx context.Context, job *rivertype.JobRow) (context.Cont
 	o.Log = func(phase runctl.Phase, name string) runctl.StepLog {
 		return j.recorder.Open(c.subject, name+": "+string(phase))
 	}
-	return j.textPlans.With(runctl.With(runctl.Unattended(ctx), o), func(name string) runctl.StepLog {
+	return j.textPlans.With(runctl.With(ctx, o), func(name string) runctl.StepLog {
 		return j.recorder.Open(c.subject, name+": text plan")
 	}), c, nil
 }

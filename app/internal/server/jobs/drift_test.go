@@ -11,7 +11,7 @@ import (
 func TestWhichChecksStartACorrection(t *testing.T) {
 	t.Parallel()
 	correction := func(status report.Status) *applying.Apply {
-		return &applying.Apply{Correction: &applying.Correction{Number: 1}, Report: report.Report{Status: status}}
+		return &applying.Apply{Correction: &applying.Correction{Number: 1}, Status: status, Report: report.Report{Status: status}}
 	}
 	drifted := storage.Drift{Roots: []string{"net"}}
 	for name, c := range map[string]struct {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
@@ -19,7 +20,7 @@ import (
 // applyEvents returns one notification each for the roots that applied, failed or wait. The root "" stands for the apply as
 // a whole.
 func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root string) []int) (events []notify.Event) {
-	total := a.Total().ChangeSet
+	total := runview.Total(a).ChangeSet
 	offers := offersByRoot(a)
 	add := func(eventType string, roots []string) {
 		e := notify.Event{ID: eventID(a.Token, eventType), Type: eventType, Commit: a.Report.Head}
@@ -79,7 +80,7 @@ func recordedEvent(token string, run record.Changes) notify.Event {
 func offersByRoot(a *applying.Apply) map[string]note.Offer {
 	offers := map[string]note.Offer{}
 	for _, g := range applying.ClosedGates(a) {
-		offer := applying.OfferAt(a, g)
+		offer := runview.OfferAt(a, g)
 		for root := range g.Plan.Members {
 			if known, found := offers[root]; !found || len(offer.Document().Members) < len(known.Document().Members) {
 				offers[root] = offer

@@ -84,10 +84,9 @@ func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool
 	return len(items) > 0, wait, err
 }
 
-// holdSteps returns a context in which each step first waits for the announced comments that could stop it.
-func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, job *river.Job[ApplyArgs], c *control) context.Context {
-	o := runctl.From(steps)
-	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+// holdSteps returns the check with which each step first waits for the announced comments that could stop it.
+func (w *applyWorker) holdSteps(site *repository.Client, job *river.Job[ApplyArgs], c *control) runctl.Held {
+	return func(ctx context.Context, pulls []int) (string, error) {
 		for {
 			inInbox, inboxErr := w.stopInInbox(ctx, site)
 			items, err := w.Reconciler.Unread(ctx, site.Repo)
@@ -112,7 +111,6 @@ func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, 
 			}
 		}
 	}
-	return runctl.With(steps, o)
 }
 
 // awaitUnread snoozes a record job while a comment or review that gives or ends an approval may be about to be read.
@@ -128,19 +126,22 @@ func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client)
 	return nil
 }
 
-// controls returns the settings of a record job. Before each merge, the job checks for an unread revocation or dismissal on
-// its pull request.
-func (w *recordWorker) controls(site *repository.Client) runctl.Options {
+// controls returns the settings of a record job.
+func (w *recordWorker) controls() runctl.Options {
 	o := w.options()
 	o.Reuse.Accepts = engine.RecentReads
-	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+	return o
+}
+
+// holdMerges returns the check for an unread revocation or dismissal on a merge's pull request.
+func (w *recordWorker) holdMerges(site *repository.Client) runctl.Held {
+	return func(ctx context.Context, pulls []int) (string, error) {
 		items, err := w.Reconciler.Unread(ctx, site.Repo)
 		if held := items.Objections(pulls...); len(held) > 0 {
 			return gather.HeldBy(held[0]), err
 		}
 		return "", err
 	}
-	return o
 }
 
 // finishHeld completes a record job that has stopped at a merge with an unread revocation. Reading that queues the next job.

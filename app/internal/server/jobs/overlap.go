@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -214,7 +215,7 @@ func (j *slotJournal) Save(ctx context.Context, a *applying.Apply) error {
 // reportPassed has a pull request's note updated as soon as its own roots have ended, while the apply continues with others.
 // A failure must not stop the apply.
 func (j *slotJournal) reportPassed(ctx context.Context, a *applying.Apply) {
-	passed := slices.DeleteFunc(applying.Passed(a), func(number int) bool { return slices.Contains(j.passed, number) })
+	passed := slices.DeleteFunc(runview.Passed(a), func(number int) bool { return slices.Contains(j.passed, number) })
 	if len(passed) == 0 {
 		return
 	}

@@ -236,11 +236,11 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return err
 	}
 	in := recording.RecordInput{
-		Comments: &mergeReader{comments: w.comments},
-		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= unplannedRetryPeriod,
+		Comments: &mergeReader{comments: w.comments}, Held: w.holdMerges(site),
+		Site: site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= unplannedRetryPeriod,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
-		return recording.Record(runctl.With(ctx, w.controls(site)), w.Stage, in)
+		return recording.Record(runctl.With(ctx, w.controls()), w.Stage, in)
 	})
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)

@@ -51,7 +51,7 @@ func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 			r.Green.Merges = append(r.Green.Merges, report.Merge{Commit: m})
 		}
 		j := f.NewJournal(repo, "prod", "")
-		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return j.SaveTx(t.Context(), tx, &applying.Apply{Report: r}) }); err != nil {
+		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return j.SaveTx(t.Context(), tx, new(applying.Apply).ShownWith(r)) }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -84,7 +84,9 @@ func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 	var want []storage.RunSummary
 	for _, r := range []report.Report{reportOf(t, report.Apply, report.Planned), reportOf(t, report.Apply, report.Applied), waiting, round} {
 		a := &applying.Apply{Branch: "main", Report: r}
-		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return f.NewJournal(repo, "prod", "").SaveTx(t.Context(), tx, a) }); err != nil {
+		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error {
+			return f.NewJournal(repo, "prod", "").SaveTx(t.Context(), tx, a.ShownWith(a.Report))
+		}); err != nil {
 			t.Fatal(err)
 		}
 		k, _, err := f.NewestRun(t.Context(), repo, "prod", "")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/report"
@@ -107,10 +108,10 @@ func Summary(k hosting.Run) RunSummary {
 	s.Reason = reasonOf(k.Apply)
 	s.StartedAt = k.Apply.StartedAt
 	s.Cancelled = note.Cancelled(rep) || saysCancelled(s.Verdict)
-	pulls := slices.Concat(applying.Pulls(k.Apply))
+	pulls := slices.Concat(runview.Pulls(k.Apply))
 	slices.Sort(pulls)
 	for _, n := range slices.Backward(pulls) {
-		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !applying.Untouched(k.Apply, m.Commit) }) {
+		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !runview.Untouched(k.Apply, m.Commit) }) {
 			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
 		}
 	}

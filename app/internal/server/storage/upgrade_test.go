@@ -13,8 +13,11 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/server/storage"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
@@ -118,7 +121,10 @@ func opensWhole(t *testing.T, file string, schema int) {
 		noError(t, err)
 		run, err := f.Run(t.Context(), id)
 		noError(t, err)
-		testenv.ReadWhole(t, row.State, run.Apply)
+		if a := run.Apply; a.Policy.Env.Name != a.Report.Env || a.Policy.Env.Gate != a.Report.Gate || a.Op != a.Report.Op {
+			t.Errorf("run %d: its state does not have the environment, gate and op of its report", id)
+		}
+		testenv.ReadWhole(t, row.State, withoutVersion(run.Apply))
 	}
 }
 
@@ -157,4 +163,51 @@ func findsOpenPlan(t *testing.T, file string) {
 		t.Errorf("the plan has digest %s, want %s", got, digest)
 	}
 	testenv.ReadWhole(t, []byte(shown), plan.Shown)
+}
+
+// withoutVersion puts an apply's gates back where the format without a version has them. That shows that the
+// conversion loses nothing.
+func withoutVersion(a *applying.Apply) any {
+	type pass struct {
+		*applying.Pass
+		Asked      *applying.Opened `json:"asked"`
+		Component  string           `json:"component"`
+		Code       gate.Code        `json:"reasonCode"`
+		Closed     string           `json:"closed"`
+		Missing    []gate.Need      `json:"missing"`
+		Unenforced []string         `json:"unenforced"`
+	}
+	main := a.Gates.Main()
+	old := struct {
+		*applying.Apply
+		Code           gate.Code   `json:"reasonCode"`
+		Closed         string      `json:"closed"`
+		Missing        []gate.Need `json:"missing"`
+		Later          []pass      `json:"later"`
+		ComponentGates []pass      `json:"componentGates"`
+		RootGates      []pass      `json:"rootGates"`
+	}{Apply: a, Code: main.Code, Closed: main.Reason, Missing: main.Missing}
+	for _, p := range a.Later {
+		old.Later = append(old.Later, pass{Pass: p})
+	}
+	for _, g := range a.Gates {
+		asked := &applying.Opened{Op: g.Op, Base: g.Base, Gate: g.Name, Digest: g.Digest}
+		p := pass{Asked: asked, Component: g.Component, Code: g.Code, Closed: g.Reason, Missing: g.Missing, Unenforced: g.Unenforced}
+		if g.Part != nil {
+			p.Pass = &applying.Pass{Set: g.Part.Set, ApprovedBy: g.Approval.By}
+			if g.State == applygates.Open {
+				p.Opened = []applying.Opened{{Gate: g.Name, Digest: g.Approval.Digest, Sources: g.Approval.Sources}}
+			}
+		}
+		switch g.Kind {
+		case applygates.Round, applygates.Wave:
+			p.Pass = a.Later[g.Later-1]
+			old.Later[g.Later-1] = p
+		case applygates.Component:
+			old.ComponentGates = append(old.ComponentGates, p)
+		case applygates.Root:
+			old.RootGates = append(old.RootGates, p)
+		}
+	}
+	return old
 }

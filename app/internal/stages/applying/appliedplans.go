@@ -12,14 +12,14 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// AppliedPlan is what one member applied. It is stored for display and decides nothing.
+// AppliedPlan is what one root applied. It is stored for display and decides nothing.
 type AppliedPlan struct {
 	Member  string            `json:"member"`
 	Entries []changeset.Entry `json:"entries,omitempty"`
 	Details report.Details    `json:"details"`
 	Cover   *report.Cover     `json:"cover,omitempty"`
 	// Tried has the changes that may have applied. The next plan shows which of them are left.
-	// It is nil only if the member finished.
+	// It is nil only if the root finished.
 	Tried []changeset.Entry `json:"tried,omitzero"`
 	// ConfirmedBy is the token of the apply whose plan showed that an unknown outcome was a success.
 	ConfirmedBy string `json:"confirmedBy,omitempty"`
@@ -40,7 +40,7 @@ func (p *AppliedPlan) add(e changeset.Entry, result record.Result) {
 	p.Entries = append(p.Entries, e)
 }
 
-// SumOf returns what two attempts did together, with one entry for each resource.
+// SumOf combines the changes of two attempts, with one entry for each resource.
 func SumOf(earlier, later []changeset.Entry) (sum []changeset.Entry) {
 	index := map[string]int{}
 	for _, e := range slices.Concat(earlier, later) {
@@ -57,7 +57,7 @@ func SumOf(earlier, later []changeset.Entry) (sum []changeset.Entry) {
 	return sum
 }
 
-// AppliedPlans lists what this run applied or tried to, each member from the pass that started it.
+// AppliedPlans lists what this run applied or tried to, each root from the pass that started it.
 func AppliedPlans(a *Apply) []AppliedPlan {
 	var out []AppliedPlan
 	for _, p := range a.AllPasses() {

@@ -1,12 +1,25 @@
-// Package applying implements apply and promote, which plan a whole commit first and then
-// decide which approvals cover it.
+// Package applying implements apply and promote, which plan a whole commit first and then decide which
+// approvals cover it.
 //
-// An apply finds its target (run.go), plans (plan.go), reads the history (history.go) and newer commits
-// (tip.go), decides (decide.go), executes (execution.go) and records (finish.go). A repair runs the same
-// steps. Decisions read the attempt, never the report.
+// An apply finds its commit (run.go), plans (plan.go), reads the merges and their approvals (history.go) and
+// newer commits (tip.go), decides (decide.go), executes (execution.go) and records the result on the ledger
+// (finish.go). A repair runs the same steps. They all work on one [Apply] (state.go), which has one list of
+// gates (gatelist.go). The report is written from that state (report.go), and package runview makes the other
+// views. What differs between applying as a whole and by root is in strategy.go.
 //
 // A promote shares the lease and the records of applies, so neither deploys an older commit over the
 // other's. Each of its gates binds the whole change set, so that an approver sees all that is released.
+//
+// Terms:
+//   - A root is a Terraform root module. Here the word also stands for a step of another kind, such as a
+//     command. In names, both are a "member" of the change set.
+//   - The ledger is the git branch that stores approvals and the results of applies.
+//   - A gate is a point at which a plan waits for approvals. An op groups the gates of one pull request,
+//     commit or repair on the ledger.
+//   - An approved plan covers a root if the root's fresh plan does nothing that the approver did not see.
+//   - A round asks for a new approval of roots whose inputs changed during the apply.
+//   - A wave is a set of components that depend only on earlier waves.
+//   - A hole is a root that cannot be planned yet, because an output that it reads has no value.
 package applying
 
 import (
@@ -18,12 +31,12 @@ import (
 	"github.com/chant-bot/chant/engine/resume"
 )
 
-// ApplyInput names the environment and green commit to apply.
+// ApplyInput names the environment and the commit to apply. A green commit is one whose required checks have passed.
 type ApplyInput struct {
 	Site   *repository.Site
 	Branch string
 	Env    string
-	Member string // workspace member, "" for the root project
+	Member string // workspace project, "" for the top-level one
 	// Commit is the commit to apply; "" means the newest green one.
 	Commit string
 	// Base is the base of the first apply; "" means the previous green commit, or else the parent.
@@ -34,9 +47,12 @@ type ApplyInput struct {
 	RequireReview bool
 	// Comments is nil where a server reads them.
 	Comments CommentReader
-	// Job records missing merges first, and leaves the mark that Due reads. OnlyMember limits that
-	// recording to Member. IfDue implies Job, and returns ErrNotDue if Due is false.
-	Job, OnlyMember, IfDue bool
+	// Job is set in a CI job. The apply then records missing merges first, and notes on the ledger what it has seen.
+	Job bool
+	// OnlyMember limits that recording to the workspace project Member.
+	OnlyMember bool
+	// IfDue implies Job, and makes Run return ErrNotDue if nothing has changed since the last job.
+	IfDue bool
 	// WaveGate gates each wave after the first. Wave is the only wave to apply, from 1; 0 means all.
 	WaveGate string
 	Wave     int

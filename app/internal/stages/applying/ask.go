@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// asker decides the gates of an apply.
+// asker decides whether the gates of an apply have enough valid approvals.
 type asker struct {
 	*stage.Stage
 
@@ -23,18 +23,18 @@ type asker struct {
 	apply *Apply
 }
 
-// request is a gate to ask.
+// request is a gate whose approvals are to be checked.
 type request struct {
 	GatedPlan
 
-	// description is for the pending record. A gate step has its own.
+	// description tells approvers on the ledger what waits. A gate step declares its own.
 	description string
 	// step is a component's gate step, and members are those that it guards.
 	step    stepref.Ref
 	members []string
 }
 
-// answer is a gate that has been asked, with the details of its verdict.
+// answer is a request with the result of that check.
 type answer struct {
 	request
 
@@ -42,8 +42,8 @@ type answer struct {
 	outcome  guards.Outcome
 }
 
-// ask decides some gates, records on the ledger that the closed ones wait, and stores the answers in the apply.
-// A hotfix is only offered. Every gate of an apply or a release is asked here.
+// ask checks the approvals at some gates, and stores the answers in the apply. It records on the ledger that a closed
+// gate waits, so that a user can approve it. Every gate of an apply or a release is asked here.
 func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 	if len(requests) == 0 {
 		return nil, nil
@@ -70,7 +70,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 	return answers, nil
 }
 
-// opens reports whether ask finds a gate open.
+// opens asks one gate, and reports whether it has enough valid approvals.
 func (k asker) opens(ctx context.Context, r request) (bool, error) {
 	answers, err := k.ask(ctx, r)
 	return err == nil && answers[0].State == applygates.Open, err
@@ -126,7 +126,7 @@ func (g answer) closure() applygates.Closure {
 	return applygates.Closure{Verdict: g.outcome.Verdict, Difference: g.outcome.Difference, Line: g.line(g.question.Query.Rule)}
 }
 
-// approvals returns a reader for the approvals behind the apply.
+// approvals returns a reader of the approvals that may authorise the apply.
 func (k asker) approvals() history.Approvals {
 	a := k.apply
 	r := history.Approvals{Stage: k.Stage, Site: k.site, Policy: a.Policy, Scope: a.Scope()}

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// readAttempted reads Before.Plans from the ledger, for hosts that store no runs.
+// readAttempted reads from the ledger what earlier runs of this commit applied. A CI job has no stored run to learn
+// that from.
 func readAttempted(ctx context.Context, a *Apply, client *repository.Client) error {
 	if a.Correction != nil || len(a.Before.Plans) > 0 {
 		return nil
@@ -33,7 +34,8 @@ func readAttempted(ctx context.Context, a *Apply, client *repository.Client) err
 	return err
 }
 
-// EarlierRuns returns the runs at the other commits of an apply's range, if any of them may have left a root half applied.
+// EarlierRuns returns what the applies of older commits in the range changed. It reads nothing unless one of them may
+// have left a root half applied.
 func EarlierRuns(snap *ledger.Snapshot, a *Apply) ([]record.Changes, error) {
 	r := RangeOf(a)
 	if len(r.Merges) < 2 || !slices.ContainsFunc(a.Members, func(root string) bool { return r.StartedAt(root) != "" }) {
@@ -42,6 +44,7 @@ func EarlierRuns(snap *ledger.Snapshot, a *Apply) ([]record.Changes, error) {
 	return repository.ReadChangesAt(snap, a.Prefix, a.Policy.Env.Name, lists.Without(r.Commits, []string{a.Commit}))
 }
 
+// AppliedPlanOf converts the ledger's record of what a run did to one root.
 func AppliedPlanOf(root record.RootChanges) AppliedPlan {
 	p := AppliedPlan{Member: root.Root}
 	if root.Outcome != record.OutcomeApplied {
@@ -59,7 +62,7 @@ func AppliedPlanOf(root record.RootChanges) AppliedPlan {
 	return p
 }
 
-// coveringOp returns the op whose approval covers a member.
+// coveringOp returns the ledger's name for the pull request or commit whose approval lets a root apply.
 func coveringOp(a *Apply, member string) string {
 	for _, v := range a.Cover {
 		switch {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// storeBase records the base of an environment's first apply.
+// storeBase records which commit an environment's first apply is compared with, so that a retry uses the same one.
 func storeBase(ctx context.Context, in ApplyInput, t Target) error {
 	if t.records.Applied != nil || t.correction != nil || t.records.Base() == t.base {
 		return nil

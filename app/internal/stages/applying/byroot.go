@@ -50,10 +50,10 @@ func (byRoot) authorise(ctx context.Context, rn *runner) error {
 	return rn.decideRoots(ctx)
 }
 
-// decideRoots authorises the members that are covered, and stops each other one with its dependents.
+// decideRoots authorises each root that an approved plan covers, and stops the others with their dependents.
 func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	a := rn.apply
-	// The ledger has what earlier runs left: each member's commit, and its holds.
+	// Forget the earlier runs: the ledger says which commit each root has applied, and why it is stopped.
 	a.Before.Held = nil
 	a.Before.Covering = nil
 	a.Before.Gates = nil
@@ -94,8 +94,9 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	return nil
 }
 
-// coverByRootGates updates the verdicts of the uncovered members whose gate is open: that of all of them or,
-// if there are several, their own. It returns who counts so far at the gate of all that remain.
+// coverByRootGates asks for an approval of the roots that no approved plan covers, and marks those that have one as
+// covered. A user can approve all of them at one gate, or each at its own. soFar are the users who have approved the
+// joint gate, if it needs more.
 func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (soFar []string, _ error) {
 	a := rn.apply
 	var waiting []string
@@ -118,7 +119,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	}
 	opened := false
 	for _, g := range answers {
-		if g.State == applygates.Open { // approved just now, or its plan is not stored on the ledger
+		if g.State == applygates.Open { // the earlier search missed it: it is new, or the ledger lacks its plan
 			opened = coverByGate(covered, waiting, a.Commit, g.GatedPlan) || opened
 		}
 	}
@@ -127,12 +128,12 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	}
 	open := a.Gates.OfKind(applygates.Root).Without(isClosed)
 	a.Gates = a.Gates.Without(func(g AskedGate) bool { return g.Kind == applygates.Root })
-	soFar, err = rn.coverByRootGates(ctx, covered) // for the members that remain
+	soFar, err = rn.coverByRootGates(ctx, covered) // for the roots that remain
 	a.Gates = slices.Concat(a.Gates, open)
 	return soFar, err
 }
 
-// rootRequests returns the gate of all waiting members, then that of each member or group.
+// rootRequests returns one gate for all roots that wait for an approval, and then one for each root or group.
 func rootRequests(a *Apply, waiting []string, covered cover.Report) (requests []request, err error) {
 	add := func(name, component string, members []string) error {
 		set, err := a.Set.Only(members)
@@ -165,8 +166,8 @@ func rootRequests(a *Apply, waiting []string, covered cover.Report) (requests []
 	return requests, err
 }
 
-// usesOtherPlanAt reports whether an approval at one of the commit's gates covers a member, or counts towards its
-// quorum although it is for another digest.
+// usesOtherPlanAt reports whether the apply relies on an approval that was given at the named gate. Asking for another
+// plan at that gate would void it.
 func usesOtherPlanAt(a *Apply, name string, d digest.Digest, covered cover.Report) bool {
 	here := func(p *cover.Merge) bool { return p != nil && p.Op == a.Op && p.Gate == name }
 	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
@@ -178,7 +179,7 @@ func usesOtherPlanAt(a *Apply, name string, d digest.Digest, covered cover.Repor
 	})
 }
 
-// coverByGate covers the waiting members of a commit's open gate, and reports whether there was one.
+// coverByGate marks the waiting roots in the plan of an open gate as covered, and reports whether there were any.
 func coverByGate(covered cover.Report, waiting []string, commit string, g GatedPlan) (found bool) {
 	by := &cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Approvers: g.Approval.By, Side: sideWith(g.Plan, g.Approval.Digest)}
 	for i, v := range covered.Members {

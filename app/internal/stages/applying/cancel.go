@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// UnfinishedRoots returns the roots that have yet to apply a merge. changed are those that it changed, and
-// running are the applies of the environment, which are ahead of the ledger. t may be zero.
+// UnfinishedRoots returns the roots that have yet to apply a merge. changed are the roots that the merge changed.
+// running are the environment's current applies, whose progress the ledger may not have yet. t may be zero.
 func UnfinishedRoots(t Target, merge string, changed []string, running []*Apply) ([]string, error) {
 	roots := slices.Clone(changed)
 	if t.Commit != "" && t.Refusal == "" && Includes(t, merge) {
@@ -36,8 +36,8 @@ func UnfinishedRoots(t Target, merge string, changed []string, running []*Apply)
 	return roots, nil
 }
 
-// RunningSteps returns the names of an apply's running steps that change nothing but some roots. shared are
-// those of the roots that are running in a group with other changes.
+// RunningSteps returns the running steps that can be cancelled without affecting anything but the given roots. shared
+// are the given roots that run in a group with other changes.
 func RunningSteps(a *Apply, roots []string) (steps, shared []string) {
 	p := a.current()
 	nothing := p.Set.Nothing()

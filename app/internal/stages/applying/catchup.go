@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// catchUp gives a stored run the outcomes that the ledger has. It lacks them if the database failed or was
-// restored from a backup. If the run has ended on the ledger, catchUp ends it, and nothing is written again.
+// catchUp copies the results that the ledger has into a stored run, which lacks them if the database failed or was
+// restored from a backup. If the ledger shows that the run has ended, catchUp ends it without writing anything.
 func catchUp(ctx context.Context, a *Apply, client *repository.Client, now time.Time) error {
 	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -75,8 +75,8 @@ func adoptOutcome(a *Apply, root record.RootChanges) {
 // CaughtUp reports whether a resumed apply had ended before, according to the ledger.
 func CaughtUp(a *Apply) bool { return a.caughtUp }
 
-// confirmUnknown finds the roots whose outcome the previous attempt at this commit did not see, and that have
-// nothing left to apply. Their changes have applied. It returns that attempt's corrected record.
+// confirmUnknown finds the roots whose result the previous attempt did not see, and whose new plan is empty, which
+// proves that they applied. It returns them with that attempt's corrected record.
 func confirmUnknown(a *Apply, snap *ledger.Snapshot) (roots []string, _ []ledger.File, _ error) {
 	if a.Follows == "" || a.Correction != nil || a.Set == nil {
 		return nil, nil, nil
@@ -85,7 +85,8 @@ func confirmUnknown(a *Apply, snap *ledger.Snapshot) (roots []string, _ []ledger
 	nothing := a.Set.Nothing()
 	for i, root := range earlier.Roots {
 		if root.Outcome == record.OutcomeUnknown && nothing[root.Root] && earlier.Cause == a.cause() {
-			earlier.Roots[i].Outcome, roots = record.OutcomeApplied, append(roots, root.Root)
+			earlier.Roots[i].Outcome = record.OutcomeApplied
+			roots = append(roots, root.Root)
 		}
 	}
 	if len(roots) == 0 {
@@ -94,7 +95,7 @@ func confirmUnknown(a *Apply, snap *ledger.Snapshot) (roots []string, _ []ledger
 	return roots, []ledger.File{{Path: record.ChangesPath(a.Prefix, earlier.Env, earlier.Commit, a.Follows), Content: earlier.JSON()}}, nil
 }
 
-// noteConfirmed counts the confirmed roots among what this commit has applied.
+// noteConfirmed adds the changes of the roots that confirmUnknown finds to what this commit has applied.
 func noteConfirmed(a *Apply, snap *ledger.Snapshot) error {
 	roots, _, err := confirmUnknown(a, snap)
 	for i, p := range slices.Backward(a.Before.Plans) {
@@ -106,7 +107,8 @@ func noteConfirmed(a *Apply, snap *ledger.Snapshot) error {
 	return err
 }
 
-// Confirmed returns the roots that an earlier attempt applied unseen, as this apply was the first to find.
+// Confirmed returns the roots whose earlier apply had an unknown result, and which this apply has found to be
+// complete.
 func Confirmed(a *Apply) (roots []string) {
 	for _, p := range a.Before.Plans {
 		if p.ConfirmedBy != "" && p.ConfirmedBy == a.Token {
@@ -116,7 +118,8 @@ func Confirmed(a *Apply) (roots []string) {
 	return roots
 }
 
-// Abandoned reports whether the last attempt at a target has not ended, and is not known to the newest stored run.
+// Abandoned reports whether the ledger has running steps of an attempt that the newest stored run does not know, as
+// after a restore of the database.
 func Abandoned(t Target, newest *Apply) bool {
 	token := t.follows()
 	return token != newest.Token && token != newest.Follows && slices.ContainsFunc(t.records.Holds.Running, func(s record.Running) bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// RefuseUnenforceable returns a refusal if the server cannot enforce its rules in an environment.
+// RefuseUnenforceable returns a refusal if the server cannot enforce its central rules in an environment.
 func RefuseUnenforceable(ctx context.Context, site *repository.Site, env project.Env) error {
 	snap, err := site.Snapshot(ctx)
 	if err != nil {
@@ -26,13 +26,13 @@ func refuseUnenforceable(ctx context.Context, site *repository.Site, snap *ledge
 	return &repository.Refusal{Message: wait.Description}
 }
 
-// CentralChanged reports whether the server has other rules now than an apply was decided by.
+// CentralChanged reports whether the server's central rules have changed since an apply checked its approvals.
 func CentralChanged(site *repository.Site, a *Apply) bool {
 	return central.Differ(a.Policy.Env.Central, repository.Enforced(site, a.Policy.Env.Name))
 }
 
-// checkCentral returns why the server's rules let no further step start, or "". They change with a reload
-// while an apply runs, or with a restart after which it resumes.
+// checkCentral returns why the central rules let no further step start, or "". A reload or a restart of the server can
+// change them during an apply.
 func (ex *execution) checkCentral(ctx context.Context, snap *ledger.Snapshot) (string, error) {
 	site, env := ex.in.Site, ex.apply.Policy.Env
 	newest := repository.UnderNewestRules(site)

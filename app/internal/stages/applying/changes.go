@@ -26,7 +26,7 @@ const (
 	ended
 )
 
-// changesFiles records what the run is about to change or has changed, and what it has confirmed.
+// changesFiles returns the ledger files that list the resources which the run is about to change or has changed.
 func changesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	_, confirmed, confirmErr := confirmUnknown(a, snap)
 	own, err := ownChangesFiles(a, snap, at)
@@ -36,7 +36,7 @@ func changesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, 
 func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
-	if err != nil || a.StartedAt == "" { // an earlier version started it
+	if err != nil || a.StartedAt == "" { // an earlier program started this run, and did not record changes
 		return nil, err
 	}
 	earlier, err := EarlierRuns(snap, a)
@@ -57,13 +57,15 @@ func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.Fil
 	}
 	c.Notices = finishedNotices(a)
 	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
-	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots)+len(c.Notices) == 0 || slices.Equal(stored, file.Content) {
+	stored, found, err := snap.Read(file.Path)
+	nothingToRecord := !found && len(c.Roots) == 0 && len(c.Notices) == 0
+	if err != nil || nothingToRecord || slices.Equal(stored, file.Content) {
 		return nil, err
 	}
 	return []ledger.File{file}, nil
 }
 
-// Changed returns what a run itself has changed so far, without reading the ledger.
+// Changed returns the resources that this run has changed so far, without reading the ledger.
 func Changed(a *Apply) changelog.Roots {
 	included := a.span().Range
 	all := changelog.Roots{}
@@ -90,6 +92,7 @@ func Changed(a *Apply) changelog.Roots {
 	return all
 }
 
+// cause returns why the apply runs, as the ledger names it, or "" for an ordinary apply of merges.
 func (a *Apply) cause() string {
 	switch {
 	case a.Correction.repair() != nil && !a.Correction.Repair.Drift:
@@ -102,7 +105,8 @@ func (a *Apply) cause() string {
 	return ""
 }
 
-// outcomeOf returns "" for a member that changes nothing in a pass.
+// outcomeOf converts a root's status for the ledger, and returns "" if the root changes nothing. Unless the run is
+// idle, a pending root may start at any time, so its outcome is unknown.
 func outcomeOf(a *Apply, m *run.MemberState, idle bool) record.Outcome {
 	switch {
 	case m.Status == run.Applied:
@@ -118,7 +122,7 @@ func outcomeOf(a *Apply, m *run.MemberState, idle bool) record.Outcome {
 func resourceChanges(a *Apply, p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
 		pulls, listed := lineage.Pulls(included, report.PartOf(e))
-		if !listed { // only the approved plans can tell
+		if !listed { // the merges do not list their own changes, so compare their approved plans
 			pulls = origins.Pulls(e)
 		}
 		c.Pulls = pulls
@@ -142,8 +146,8 @@ func resourceChanges(a *Apply, p *Pass, member string, origins lineage.Origins, 
 	return all
 }
 
-// approversOfPulls returns who approved a member in some pull requests. A later plan that inherited their
-// changes can be the one that covers it.
+// approversOfPulls returns who approved a root's plan in some pull requests. They count as approvers of a change even
+// if a later plan that includes it is the one that covers the root.
 func approversOfPulls(a *Apply, merges []record.Merge, pulls []int, member string) (names []string) {
 	for _, m := range merges {
 		if m.PR != nil && slices.Contains(pulls, *m.PR) && m.ApprovedSources[member] != "" {
@@ -154,7 +158,8 @@ func approversOfPulls(a *Apply, merges []record.Merge, pulls []int, member strin
 	return names
 }
 
-// approversOfResource leaves out the approvers of the merges in others, whose plans had only other resources.
+// approversOfResource returns who approved the change of one resource. If possible it leaves out the approvers of the
+// merges in others, whose plans did not show that resource.
 func approversOfResource(a *Apply, p *Pass, member string, others []string) []string {
 	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
 		if len(names) > 0 {
@@ -174,13 +179,15 @@ func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
 	if e.Action == changeset.NoOp || e.Action == changeset.Read {
 		return all
 	}
-	for i := 0; i < len(e.Attributes) && (e.Action == changeset.Update || e.Action == changeset.Replace); i++ {
-		c.Attributes = append(c.Attributes, redact.Text(e.Attributes[i].Path))
+	if e.Action == changeset.Update || e.Action == changeset.Replace {
+		for _, attribute := range e.Attributes {
+			c.Attributes = append(c.Attributes, redact.Text(attribute.Path))
+		}
 	}
 	return append(all, c)
 }
 
-// changes reports whether the main pass changes a member.
+// changes reports whether the main plan has changes for a root.
 func (a *Apply) changes(member string) bool {
 	planned := a.Set.Members[member]
 	return planned != nil && !planned.Planned.NoChanges

@@ -13,14 +13,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// passedBefore returns the members that the previous run of this apply finished, according to the
-// ledger or, after a crash, the resume record.
+// passedBefore returns the steps that the previous run of this commit finished, according to the ledger or, after a
+// crash, the resume record. Commands among them do not run again.
 func passedBefore(a *Apply) (members []string) {
 	if a.attempted() {
 		members = slices.Clone(a.Unfinished.Passed)
 	}
-	r, here := cmp.Or(a.Stopped, &resume.Record{}), a.place()
-	here.FanOut = r.Digest // nothing is selected yet
+	r := cmp.Or(a.Stopped, &resume.Record{})
+	here := a.place()
+	here.FanOut = r.Digest // the roots are not selected yet, so assume the same selection
 	for _, name := range r.Completed {
 		for _, step := range stepref.All(a.components[name]) {
 			if !step.IsGate() && r.Of(here) == "" {
@@ -31,7 +32,7 @@ func passedBefore(a *Apply) (members []string) {
 	return members
 }
 
-// passedCommands returns Attempt.Passed.
+// passedCommands returns the finished steps of components that have commands, for the next run to skip.
 func passedCommands(a *Apply) (members []string) {
 	commands := commandSteps(a)
 	for _, m := range a.Passes().Members() {
@@ -46,8 +47,8 @@ func commandSteps(a *Apply) []run.Unit {
 	return slices.DeleteFunc(slices.Clone(a.Set.Units), func(u run.Unit) bool { return u.Step != project.CommandKind })
 }
 
-// storeCommands records which commands of a correction have not passed, before it starts and when it
-// ends. Its commit counts as applied already, so nothing else would select them again.
+// storeCommands records which commands of a correction have yet to succeed. The commit already counts as applied, so
+// nothing else would run them again.
 func (ex *execution) storeCommands(ctx context.Context) error {
 	a := ex.apply
 	commands := commandSteps(a)

@@ -19,7 +19,8 @@ func gatesIn(c *project.Component) []stepref.Ref {
 	return slices.DeleteFunc(stepref.All(c), func(s stepref.Ref) bool { return !s.IsGate() })
 }
 
-// trailingGates returns the gates that end those of the components that are part of the apply.
+// trailingGates returns the gate steps that come last in the given components. It skips components that the apply does
+// not include.
 func trailingGates(a *Apply, components []string) []stepref.Ref {
 	var steps []stepref.Ref
 	for _, name := range components {
@@ -32,17 +33,18 @@ func trailingGates(a *Apply, components []string) []stepref.Ref {
 	return steps
 }
 
-// gatesBefore returns the gates that must be open before a member starts.
+// gatesBefore returns the gates that must be open before a root starts.
 func gatesBefore(a *Apply, member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	c := a.components[m.Component]
 	return append(executor.GatesBefore(stepref.Ref{Component: c, Index: m.Step}), trailingGates(a, c.Dependencies())...)
 }
 
-// endsAtGate reports whether a gate has to be checked even if nothing is left to apply.
+// endsAtGate reports whether a component ends with a gate step, which needs an approval even if nothing is left to
+// apply.
 func endsAtGate(a *Apply) bool { return len(trailingGates(a, a.Set.Selection.Order())) > 0 }
 
-// holdAtGate notes that a member waits at a component gate, so that no round plans it again.
+// holdAtGate notes that a root waits at a component's gate step, so that the apply does not plan it again.
 func (a *Apply) holdAtGate(member string) {
 	a.AtGate = lists.Union(a.AtGate, []string{member})
 	if a.Release != nil {
@@ -66,8 +68,8 @@ func (ex *execution) gatesOpen(ctx context.Context, step stepref.Ref) (bool, err
 	return ex.checkOwners(ctx, step)
 }
 
-// lastGates checks the gates that end the deployed components. The commit counts as applied
-// only when they are open.
+// lastGates checks the gate steps that come last in the deployed components. The commit counts as applied only when
+// they are open.
 func (ex *execution) lastGates(ctx context.Context) (open bool, err error) {
 	open = true
 	for _, g := range trailingGates(ex.apply, ex.apply.Set.Selection.Order()) {
@@ -83,27 +85,30 @@ func (ex *execution) lastGates(ctx context.Context) (open bool, err error) {
 	return open, nil
 }
 
-// deployed reports whether every member of a component succeeded.
+// deployed reports whether every root of a component succeeded.
 func (a *Apply) deployed(component string) bool {
 	return !slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool {
 		return m.Component == component && m.Status != run.Applied && m.Status != run.NoChanges
 	})
 }
 
-// guarded returns the members that a gate is about: those behind it that have changes, or all
-// of its component's if it is the last step.
+// guarded returns the roots that a gate step protects: those after it that have changes, or the whole component if the
+// gate is its last step.
 func guarded(g stepref.Ref, set *planning.PlanSet) []string {
 	var members []string
 	nothing := set.Nothing()
 	for _, u := range set.Units {
-		if u.Component == g.Component.Name && (g.IsTrailing() || !nothing[u.Member] && set.Members[u.Member].Step > g.Index) {
+		if u.Component != g.Component.Name {
+			continue
+		}
+		if g.IsTrailing() || !nothing[u.Member] && set.Members[u.Member].Step > g.Index {
 			members = append(members, u.Member)
 		}
 	}
 	return members
 }
 
-// checkGate reports whether a component's gate step lets its members pass.
+// checkGate reports whether a component's gate step lets its roots pass.
 func (ex *execution) checkGate(ctx context.Context, step stepref.Ref) (bool, error) {
 	a := ex.apply
 	if a.Release != nil {
@@ -120,8 +125,8 @@ func (ex *execution) checkGate(ctx context.Context, step stepref.Ref) (bool, err
 	return ex.asker().opens(ctx, r)
 }
 
-// componentRequest returns a component's gate as a gate of the green commit. It has the approvers and the
-// review rule of a round, and an approval does not count for another commit. It may guard no members.
+// componentRequest returns the request for a component's gate step. Its approval counts only for this commit. The
+// request is empty if the gate protects no root.
 func componentRequest(a *Apply, step stepref.Ref) (request, error) {
 	component := step.Component.Name
 	set := a.Set
@@ -130,7 +135,7 @@ func componentRequest(a *Apply, step stepref.Ref) (request, error) {
 			set = p.Set
 		}
 	}
-	members := lists.Without(guarded(step, set), slices.Concat(set.Holes(), planning.Overlaid(set))) // they come here again with their real plans
+	members := lists.Without(guarded(step, set), slices.Concat(set.Holes(), planning.Overlaid(set))) // these are planned again, and the gate is asked then
 	if len(members) == 0 {
 		return request{}, nil
 	}

@@ -17,18 +17,18 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Correction marks an apply that corrects drift, by applying the last applied commit again. Its range
-// has no merges, so only its own gates can authorise it.
+// Correction marks an apply that corrects drift, by applying the last applied commit again. It includes no merge, so
+// it needs an approval at its own gates.
 type Correction struct {
 	// Number counts the corrections of the commit, from 1. It is part of every gate's name, so that
 	// an approval is not used again when the same drift returns.
 	Number     int      `json:"number"`
 	Components []string `json:"components"`
-	// LeftOut are the frozen members and their dependents.
+	// LeftOut are the frozen roots and their dependents.
 	LeftOut []string `json:"leftOut,omitempty"`
-	// Idle is that of the environment's states.
+	// Idle has, by root, the merges that were deployed with an empty plan, so that their code has not run.
 	Idle map[string]record.Idle `json:"idle,omitempty"`
-	// Repair is set instead if a comment asked for it. Such a correction is never stored as a run.
+	// Repair is set if a user asked in a comment to repair one root. Such a correction is never stored as a run.
 	Repair *record.Repair `json:"-"`
 
 	roots record.Roots
@@ -42,9 +42,10 @@ func (c *Correction) gate(name string) string {
 	return project.DriftGate(name, c.Number)
 }
 
-// rename gives a policy the correction's gates. c may be nil.
+// rename gives a policy's gates the names that they have in this correction. c may be nil.
 func (c *Correction) rename(p guards.Policy) guards.Policy {
-	p.Env.Gate, p.Env.WaveGate = c.gate(p.Env.Gate), c.gate(p.Env.WaveGate)
+	p.Env.Gate = c.gate(p.Env.Gate)
+	p.Env.WaveGate = c.gate(p.Env.WaveGate)
 	return p
 }
 
@@ -56,7 +57,7 @@ func (c *Correction) components() []string {
 	return c.Components
 }
 
-// target is GreenTarget, but for a correction it reopens the last applied commit.
+// target finds the commit to apply. For a correction or a repair, that is the last applied commit.
 func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error) {
 	if in.repair != nil {
 		return in.replacementTarget(ctx, st)
@@ -80,7 +81,8 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 		return t, err
 	}
 	t.correction = &Correction{Number: len(done) + 1, Components: in.Correct}
-	t.Done, t.Policy = false, t.correction.rename(t.Policy)
+	t.Done = false
+	t.Policy = t.correction.rename(t.Policy)
 	declaration, err := in.Site.Declaration(ctx, t.line[0].SHA)
 	if err == nil {
 		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
@@ -107,7 +109,7 @@ func leaveOutFrozen(a *Apply) error {
 	return nil
 }
 
-// explainDrift replaces the reasons that would speak of merges.
+// explainDrift replaces the reasons why roots are not covered, which speak of merges, because a correction has none.
 func explainDrift(a *Apply, covered cover.Report) {
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
@@ -122,8 +124,8 @@ func correctionFiles(a *Apply, snap *ledger.Snapshot, done record.Apply) ([]ledg
 	return CorrectionFiles(snap, a.Member, done)
 }
 
-// CorrectionFiles returns the record that ends a correction. One without changes needs a record only to
-// close a gate that it has waited at.
+// CorrectionFiles returns the record that ends a correction. A correction without changes needs one only if it has
+// waited at a gate, so that the gate stops waiting.
 func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([]ledger.File, error) {
 	prefix := project.LedgerPrefix(member)
 	path := record.CorrectionPath(prefix, done.Env, done.Commit, done.Correction)

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// decide finds the approvals of the plan, and stops the members that may not start. It ends the apply if
-// that has nothing to do, or has to wait as a whole.
+// decide finds the approvals of the plan, and stops the roots that may not start. It ends the apply if there is
+// nothing to do, or if nothing may start.
 func (rn *runner) decide(ctx context.Context) error {
 	a := rn.apply
 	if err := rn.authorise(ctx); err != nil {
@@ -46,13 +46,20 @@ func (rn *runner) authorise(ctx context.Context) error {
 	return nil
 }
 
-// hasNothingLeft reports whether the commit can be recorded as applied at once.
+// hasNothingLeft reports whether no root has changes or waits, so that the commit can be recorded as applied at once.
 func hasNothingLeft(a *Apply, covered cover.Report, now time.Time) bool {
 	idle := !slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.Status != cover.NothingToDo })
-	return !HasBusy(a) && (len(covered.Members) == 0 || idle && !endsAtGate(a) && !a.facts().Waits(now))
+	switch {
+	case HasBusy(a):
+		return false
+	case len(covered.Members) == 0:
+		return true
+	}
+	return idle && !endsAtGate(a) && !a.facts().Waits(now)
 }
 
-// rely notes the approvals that cover members, and returns them as Pass.Covering.
+// rely notes who gave the approvals that cover the roots of a report. It returns them in the form of Pass.Covering, to
+// be checked again before each step.
 func (a *Apply) rely(r cover.Report) map[string][]string {
 	covering := map[string][]string{}
 	if a.Approvers == nil {
@@ -65,7 +72,7 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 			}
 			key := history.KeyOf(by)
 			covering[key] = lists.Union(covering[key], []string{v.Member})
-			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // a merge's record lists its own
+			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // for a pull request, the merge's record lists the owners
 				a.Approvers[ownersKey(key, v.Member)] = owners
 			}
 			if m := a.MergeAt(by.Commit); !by.AtGate && !by.Partial && m != nil {
@@ -79,7 +86,8 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 	return covering
 }
 
-// recordOf names an approval at a gate, or one person's share in a quorum.
+// recordOf converts an approval at a gate for the ledger. It names the user if the approval is one of several that are
+// needed.
 func recordOf(by *cover.Merge) record.Gate {
 	g := record.Gate{Op: by.Op, Gate: by.Gate, Digest: by.Digest, Sources: by.Hash()}
 	if by.Partial {
@@ -88,7 +96,7 @@ func recordOf(by *cover.Merge) record.Gate {
 	return g
 }
 
-// allow records what authorises the apply.
+// allow records how the main pass was approved, and by whom. via is one of the record.Via constants.
 func (a *Apply) allow(via string, covering map[string][]string) {
 	a.State.Via = via
 	a.Covering = covering
@@ -109,10 +117,10 @@ func (a *Apply) allow(via string, covering map[string][]string) {
 	a.Approval = report.Approval{Status: report.Approved, ApprovedBy: names}
 }
 
-// ownersKey is where Apply.Approvers has the owners who approved a member of a plan.
+// ownersKey returns the key of Apply.Approvers for the owners who approved one root of an approved plan.
 func ownersKey(key, member string) string { return key + " owners of " + member }
 
-// approversAt returns who approved a member in the plan with a key.
+// approversAt returns who approved a root in one approved plan, including its owners.
 func (a *Apply) approversAt(key, member string) []string {
 	return slices.Concat(a.Approvers[key], a.Approvers[ownersKey(key, member)])
 }

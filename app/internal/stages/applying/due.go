@@ -20,8 +20,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
-// leaves there when it runs for that state.
+// OnLedger returns the ledger's view of whether a target needs an apply. A CI job stores the mark when it runs, so
+// that the next job can tell whether anything has changed.
 func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (record.Mark, reconcile.Apply, error) {
 	if t.Done || t.Refusal != "" {
 		return record.Mark{Version: record.Version, Commit: t.Commit}, reconcile.Apply{}, nil
@@ -34,7 +34,8 @@ func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (record.Mark, reco
 	return news.Mark(), env.Due(news, last), nil
 }
 
-// Resumable reports whether the ledger has a reason for a server to apply a target again.
+// Resumable reports whether something has happened, such as a new approval, that would let a stopped apply get
+// further.
 func Resumable(ctx context.Context, client *repository.Client, t Target, now time.Time) (bool, error) {
 	if !t.records.StoppedAt(t.Commit) {
 		return false, nil
@@ -76,7 +77,7 @@ func readNews(snap *ledger.Snapshot, t Target, scope applygates.Scope, now time.
 
 func newsIn(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
 	approvals, approvalsErr := listApprovals(snap, t, scope, env)
-	// Someone says that they have deployed by hand. A new plan shows whether anything is left.
+	// A user has recorded a manual deployment. Treat it like an approval, so that a new plan shows what is left.
 	byHand, byHandErr := repository.AppliedByHand(snap, t.Prefix, env.Name)
 	if byHand != nil {
 		approvals = append(approvals, rootstate.Approval{ID: rootstate.ShortHash(string(byHand))})
@@ -85,9 +86,10 @@ func newsIn(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootsta
 	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, byHandErr, err)
 }
 
-// listApprovals returns those of the range's merges, and those at the gates of its commits.
+// listApprovals returns the approvals of the unapplied pull requests, and those given at the gates of unapplied
+// commits.
 func listApprovals(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootstate.Env) (all []rootstate.Approval, _ error) {
-	// An older commit returns to the range when one of its roots stops again. Its approvals are used by then.
+	// An older commit counts as unapplied again when one of its roots stops. Roots that have applied it need no new run.
 	unused := func(roots []string, commit string) []string {
 		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && scope.HasApplied(root, commit) })
 	}
@@ -114,7 +116,7 @@ func listApprovals(snap *ledger.Snapshot, t Target, scope applygates.Scope, env 
 				continue
 			}
 			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
-			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
+			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // load the plan only for an approval that no apply has seen
 				approval.Roots = unused(applygates.MembersOf(guards.ApprovedDocument(snap, t.Prefix, l)), m.Commit)
 			}
 			all = append(all, approval)

@@ -13,11 +13,11 @@ import (
 // Before has the results of earlier applies of the same commit. It authorises nothing: approvals
 // are read from the ledger.
 type Before struct {
-	// Applied are the successful members, with their reads.
+	// Applied maps each root that applied to the upstream outputs that it read.
 	Applied map[string][]run.InputRead `json:"applied,omitempty"`
-	// Components are those of the applied members.
+	// Components are the components of those roots.
 	Components []string `json:"components,omitempty"`
-	// Held are the held members, with their changed reads.
+	// Held maps each root that waits for a round to the upstream outputs that changed.
 	Held map[string][]run.InputRead `json:"held,omitempty"`
 	// Rounds are the rounds that opened, and Waves the gated waves.
 	Rounds []report.Round `json:"rounds,omitempty"`
@@ -25,11 +25,11 @@ type Before struct {
 	// Gates and Covering are the gates and merge commits that authorised the main pass.
 	Gates    []Opened `json:"gates,omitempty"`
 	Covering []string `json:"covering,omitempty"`
-	// Plans are what they applied, for Total.
+	// Plans are the changes that those applies made, for display.
 	Plans []AppliedPlan `json:"plans,omitempty"`
 }
 
-// followEarlier inherits the previous apply's progress if its commit, base and gate match.
+// followEarlier takes over the previous apply's progress, if that had the same commit, base and gate.
 func followEarlier(a *Apply, earlier *Apply) {
 	if earlier == nil || earlier.Commit != a.Commit {
 		return
@@ -51,18 +51,21 @@ func followEarlier(a *Apply, earlier *Apply) {
 		b.Applied = map[string][]run.InputRead{}
 	}
 	passes := earlier.Passes()
-	if passes == nil { // it decided nothing new
-		b.Held, b.Waves = earlier.Before.Held, earlier.Before.Waves
+	if passes == nil { // it did not start, so keep what it had inherited
+		b.Held = earlier.Before.Held
+		b.Waves = earlier.Before.Waves
 	}
 	moved := earlier.moved(nil)
 	for _, m := range passes.Members() {
 		last := earlier.lastPlan(m.Member)
+		pendingInLaterPass := m.Status == run.Pending && last != earlier.Set.Members[m.Member]
 		switch {
 		case m.Status == run.Applied:
-			b.Applied[m.Member], b.Components = last.Reads, append(b.Components, m.Component)
+			b.Applied[m.Member] = last.Reads
+			b.Components = append(b.Components, m.Component)
 		case m.Status == run.NoChanges:
-		case m.Status == run.Held || len(moved[m.Member]) > 0 || m.Status == run.Pending && last != earlier.Set.Members[m.Member]:
-			b.Held[m.Member] = moved[m.Member] // includes failed and unreached members
+		case m.Status == run.Held || len(moved[m.Member]) > 0 || pendingInLaterPass:
+			b.Held[m.Member] = moved[m.Member] // includes failed and unreached roots
 		}
 	}
 	b.Rounds = openedRounds(earlier)
@@ -71,7 +74,7 @@ func followEarlier(a *Apply, earlier *Apply) {
 	a.Round = max(1, earlier.Round)
 }
 
-// openedRounds returns the rows of a run's open gates, each with the digest that was approved.
+// openedRounds returns the rounds whose gates a run has passed, each with the digest that was approved.
 func openedRounds(a *Apply) (rows []report.Round) {
 	opened := a.opened()
 	for _, row := range a.Rounds {
@@ -88,8 +91,8 @@ func openedRounds(a *Apply) (rows []report.Round) {
 	return rows
 }
 
-// mark flags applied members that now change no resource. Otherwise an output such as a timestamp
-// would be applied again, and invalidate its readers, forever.
+// mark flags the roots that an earlier run applied with the same inputs, so that a change of outputs alone does not
+// apply them again. Otherwise an output such as a timestamp would invalidate its readers forever.
 func (b Before) mark(set *planning.PlanSet) {
 	for name, reads := range b.Applied {
 		if m := set.Members[name]; m != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// heldByLedger holds members whose current plan matches a round requested in the ledger. They need
-// that round even if the stored run is lost or merges now cover them.
+// heldByLedger holds the roots whose current plan is one that a round has asked to have approved. They need that
+// approval even if the stored run is lost, or merges now cover them.
 func heldByLedger(a *Apply, snap *ledger.Snapshot, covered cover.Report) error {
 	if a.Release != nil { // a promote lists them in its attempt record
 		return nil
@@ -34,8 +34,7 @@ func heldByLedger(a *Apply, snap *ledger.Snapshot, covered cover.Report) error {
 	return nil
 }
 
-// roundCandidates returns the possible members of a round: all remaining ones, or one with its
-// dependents.
+// roundCandidates returns the sets of roots that an earlier round may have had: all that have changes, and each alone.
 func roundCandidates(covered cover.Report) [][]string {
 	sets := [][]string{nil}
 	for _, v := range covered.Members {

@@ -28,18 +28,19 @@ type execution struct {
 	apply   *Apply
 	pass    *Pass             // the current one
 	session *planning.Session // open for applying
-	reader  *planning.Session // open for planning: a member with nothing to apply may have unapproved code
+	reader  *planning.Session // has only plan credentials, because a root without changes may have unapproved code
 	lease   *lease.Lease
 	line    []git.Commit
 	tip     branchTip
-	// notRun has the members of the current pass whose code does not run.
+	// notRun has the roots of the current pass whose code does not run.
 	notRun map[string]bool
-	// uncovered has the plans that wait for a pass. It is nil with gated waves, which have no rounds.
+	// uncovered has the plans that a driver made with the apply credentials and that need a new approval. It
+	// is nil with gated waves, which have no rounds.
 	uncovered map[string]*planning.Uncovered
 }
 
-// newExecution requests the apply credentials, which nothing before the decision may have. An apply
-// by root may have nothing approved, and then only records its progress.
+// newExecution requests the credentials for applying, which no earlier step may have. An apply in which no root may
+// start does not get them.
 func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *planning.Session, held *lease.Lease) (ex *execution, err error) {
 	ex = &execution{Stage: session.Stage, in: in, apply: a, pass: a.current(), lease: held}
 	if !a.gated() {
@@ -57,7 +58,8 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 
 func (ex *execution) asker() asker { return asker{ex.Stage, ex.in.Site, ex.apply} }
 
-// readLine uses the ledger as it was last fetched, which has the commits that were recorded during the apply.
+// readLine reads the branch's mainline with the ledger as it was last fetched, so it knows the merges that were
+// recorded during the apply.
 func (ex *execution) readLine(ctx context.Context) error {
 	snap, err := ex.in.Site.Ledger.Offline(ctx)
 	if err != nil {
@@ -80,7 +82,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 	}, errors.Join(ex.session.ResetWorktrees(), ex.reader.ResetWorktrees())
 }
 
-// approvers falls back to those of the whole apply, for a round that their approval covers.
+// approvers returns who approved some roots of the current pass, or else who approved the whole apply.
 func (ex *execution) approvers(members []string) (names []string) {
 	for _, member := range members {
 		names = lists.Union(names, ex.apply.approversOf(ex.pass, member))
@@ -135,7 +137,7 @@ func (rn *runner) execute(ctx context.Context) error {
 // mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
 func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
 	a, site := ex.apply, ex.in.Site
-	// First, because what the host waits for ends up on the ledger.
+	// Ask before fetching: the server may wait for a comment, such as a revocation, to reach the ledger.
 	if ex.in.Held != nil {
 		if why, err := ex.in.Held(ctx, a.pulls()); err != nil || why != "" {
 			return rootstate.Refusal{Effect: rootstate.Halt, Message: why}, err
@@ -204,7 +206,7 @@ func (ex *execution) fetch(ctx context.Context, batch bool) error {
 	return nil
 }
 
-// unfinished returns the members of the current pass whose code is running, or has yet to run.
+// unfinished returns the roots of the current pass whose code is running, or has yet to run.
 func (ex *execution) unfinished() []string {
 	state := &ex.pass.State
 	return slices.DeleteFunc(slices.Clone(state.Order), func(name string) bool { return ex.notRun[name] || state.Members[name].Status.Final() })

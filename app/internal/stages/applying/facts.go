@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// span returns the merges that the apply includes, and how far each member had got before it.
+// span returns the merges that the apply includes, and how far each root had got before it.
 func (a *Apply) span() rootstate.Span {
 	s := rootstate.Span{Range: rootstate.Range{Commits: a.Range, Ahead: a.Ahead, Upstream: a.Upstream, Holds: a.Holds}, Idle: a.idle()}
 	if a.Unfinished != nil {
@@ -25,7 +25,7 @@ func (a *Apply) span() rootstate.Span {
 	return s.WithMerges(a.includedCommits(), a.Merges)
 }
 
-// Scope returns what the apply's gates are about.
+// Scope returns the environment, merges and review rule by which approvals at the apply's gates are judged.
 func (a *Apply) Scope() applygates.Scope {
 	s := applygates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
 	if a.Set != nil {
@@ -48,7 +48,7 @@ func (a *Apply) path() rootstate.Path {
 	return rootstate.GreenApply
 }
 
-// facts describes the apply and its main pass.
+// facts describes the apply and its main plan for package rootstate, which decides which roots may start.
 func (a *Apply) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: a.span().Range, Path: a.path(), Commit: a.Commit, Base: a.Base, ByRoot: a.ByRoot(), Approved: !a.ByRoot() && !a.endedEarly,
@@ -59,7 +59,9 @@ func (a *Apply) facts() rootstate.Apply {
 		return f
 	}
 	f.Plans = make(map[string]rootstate.Plan, len(a.Set.Members))
-	nothing, notRun, once := a.Set.Nothing(), a.Set.NotRun(), onceOnly(a.Set)
+	nothing := a.Set.Nothing()
+	notRun := a.Set.NotRun()
+	once := onceOnly(a.Set)
 	orders := make(map[string]int, len(a.Set.Units))
 	for _, u := range a.Set.Units {
 		orders[u.Member] = u.Order
@@ -74,14 +76,15 @@ func (a *Apply) facts() rootstate.Apply {
 	return f
 }
 
-// cover decides each member of a set by the approved plans since its own commit.
+// cover compares each root of a set with the plans that were approved since that root last applied.
 func (a *Apply) cover(approved []cover.Merge, set *planning.PlanSet) cover.Report {
 	covered := a.facts().Cover(approved, a.sideOf(set), set.NotRun())
 	covered.Members = slices.DeleteFunc(covered.Members, func(v cover.Verdict) bool { return a.Stops[v.Member].Busy() })
 	return covered
 }
 
-// sideOf returns a fresh plan for comparison. Signed approvals are only for the sources that they name.
+// sideOf prepares a fresh plan for comparison with approved ones. If approvals are signed, equivalent source code does
+// not count, because a signature names the exact sources.
 func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
 	side := set.Side()
 	if !a.Policy.Rule(a.Op, a.Policy.Env.Gate).Signed() {
@@ -90,10 +93,11 @@ func (a *Apply) sideOf(set *planning.PlanSet) cover.Side {
 	return side
 }
 
-// end describes the end of an apply that has started, or that had nothing to apply.
+// end summarises for the ledger how an apply has ended.
 func (a *Apply) end(now time.Time) rootstate.End {
 	end := rootstate.End{Token: a.Token, Stops: a.Stops, Seen: a.Seen, Retry: a.Retry, StartedAt: a.StartedAt, EndedAt: gate.Timestamp(now), States: stateUses(a)}
-	end.Results, end.Idle = a.results(a.State.Order), a.idle()
+	end.Results = a.results(a.State.Order)
+	end.Idle = a.idle()
 	for name, r := range end.Results {
 		if r.Status == run.Applied {
 			end.Ran = append(end.Ran, name)
@@ -107,7 +111,7 @@ func (a *Apply) end(now time.Time) rootstate.End {
 	return end
 }
 
-// results returns how far some members have got.
+// results returns how far some roots have got.
 func (a *Apply) results(members []string) map[string]rootstate.Result {
 	results, passes := make(map[string]rootstate.Result, len(members)), a.Passes()
 	reached := a.reached()
@@ -119,7 +123,7 @@ func (a *Apply) results(members []string) map[string]rootstate.Result {
 	return results
 }
 
-// waitsAt returns the kind of the first gate that holds a member up after the apply has started.
+// waitsAt returns the kind of the first closed gate that a root waits at, in an apply that has started.
 func waitsAt(reached []GatedPlan, member string) rootstate.GateKind {
 	for _, g := range reached {
 		switch {
@@ -150,8 +154,9 @@ func stateUses(a *Apply) []rootstate.StateUse {
 				Stateless: m.Planned.File != "" && m.Planned.Stored == nil,
 			}
 			if stored := m.Planned.Stored; stored != nil {
-				use.Read, use.Resources = true, stored.After
-				if !stored.Empty { // otherwise the apply chooses the lineage
+				use.Read = true
+				use.Resources = stored.After
+				if !stored.Empty { // Terraform gives an empty state its lineage only when it applies
 					use.Lineage = stored.Lineage
 				}
 			}

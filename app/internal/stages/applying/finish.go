@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// record writes the result to the ledger. A commit counts as applied only if every member applied
+// record writes the result to the ledger. A commit counts as applied only if every root applied
 // or had no changes.
 func (rn *runner) record(ctx context.Context) error {
 	ex := rn.execution
@@ -36,7 +36,8 @@ func needsFresh(a *Apply) bool {
 	return endsWaiting(a) && a.Passes().Halted() != "" || hasUnknown(a)
 }
 
-// outOfRetries is true after more retries than members, which cannot make progress.
+// outOfRetries reports whether the apply has restarted itself as often as it has roots. Each useful restart finishes
+// at least one.
 func outOfRetries(a *Apply) bool { return a.Again >= len(a.State.Members) }
 
 // endsWaiting reports whether an apply that has started can do no more, and has neither failed nor finished.

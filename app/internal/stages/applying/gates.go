@@ -30,7 +30,7 @@ func (g GatedPlan) line(rule project.ApprovalRule) report.Line {
 // LineAt returns the line that approves the plan at one of an apply's gates.
 func LineAt(a *Apply, g GatedPlan) report.Line { return g.line(a.ApprovalRule(g.Op, g.Name)) }
 
-// ApprovalRule returns the quorum and signature rule of one of the apply's gates.
+// ApprovalRule returns how many approvals one of the apply's gates needs, and whether they must be signed.
 func (a *Apply) ApprovalRule(op, name string) project.ApprovalRule {
 	if a.Release != nil && a.Release.gates.Binds != nil {
 		return a.Release.gates.Question(op, name, digest.Digest{}, "").Query.Rule
@@ -58,8 +58,8 @@ func refusedAt(a *Apply) []GatedPlan {
 	return []GatedPlan{{Gate: main, Plan: a.Set, Pass: &a.Pass}}
 }
 
-// ClosedGates returns the gates at which an approval would resume an apply. Each has its Plan and its Pass.
-// So it leaves out the gates of a release's components, which only the next promote asks.
+// ClosedGates returns the gates at which an approval would resume an apply. Each has its Plan and its Pass. The gates
+// of a release's components are left out, because only a new promote asks them again.
 func ClosedGates(a *Apply) []GatedPlan {
 	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != applygates.Closed || g.Pass == nil })
 }
@@ -69,8 +69,8 @@ func PassedGates(a *Apply) []record.Gate {
 	return applygates.Passed(slices.Concat(a.opened(), a.inherited()))
 }
 
-// reached returns the gates of an apply, without hotfix gates and a closed main gate. The approval of the
-// main gate may come from an earlier run.
+// reached returns the gates of an apply, without hotfix gates and a closed main gate. The approval of the main gate
+// may come from an earlier run.
 func (a *Apply) reached() (all []GatedPlan) {
 	for _, at := range a.mainGates() {
 		main := record.Gate{Op: a.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources}
@@ -106,7 +106,8 @@ func (a *Apply) gateState(p *Pass) applygates.State {
 	return g.State
 }
 
-// opened returns the open gates, without those of roots. Such a gate counts only once a root relies on it.
+// opened returns the gates that approvals have opened. It leaves out the gates of uncovered roots, which count
+// only once a root relies on them.
 func (a *Apply) opened() (open []applygates.Gate) {
 	for _, g := range a.reached() {
 		if g.State == applygates.Open && g.Kind != applygates.Root {
@@ -116,7 +117,8 @@ func (a *Apply) opened() (open []applygates.Gate) {
 	return open
 }
 
-// inherited returns the gates whose approved plans cover a member, and those that earlier runs of the commit opened.
+// inherited returns the approved gates that this apply relies on without having asked them: those of older commits,
+// and those that earlier runs of this commit passed.
 func (a *Apply) inherited() (open []applygates.Gate) {
 	main := a.Policy.Env.Gate
 	for _, r := range a.Earlier {
@@ -134,13 +136,13 @@ func (a *Apply) inherited() (open []applygates.Gate) {
 	return open
 }
 
-// replaces reports whether a gate's answer outdates an earlier one. A round that has started stays, as the
-// reason for what it applied.
+// replaces reports whether this gate's answer replaces an earlier row of the report. The row of a round that has
+// started stays, because it explains what was applied.
 func (g GatedPlan) replaces(row report.Round) bool {
 	return row.Op == g.Op && row.Gate == g.Name && (g.Kind == applygates.Component || row.Status == report.WaveNotStarted)
 }
 
-// sideWith returns a plan in the form that an approval of a digest names: as it is, or as it was before
+// sideWith returns a plan in the form that an approval names. An older approval may name the plan as it was before
 // copies of sensitive values were hidden.
 func sideWith(set *planning.PlanSet, approved digest.Digest) cover.Side {
 	side := set.Side()

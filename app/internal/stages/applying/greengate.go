@@ -44,8 +44,9 @@ func (rn *runner) nothingToApply(ctx context.Context) error {
 		return err
 	}
 	a.endAs(report.Nothing, "nothing to apply")
-	// The rest of a commit may have been in an older apply, which has ended since.
-	if len(Confirmed(a)) > 0 || rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0 {
+	// The previous run may have applied some roots and left the others to an older apply, which has ended since.
+	finishedByOthers := rn.in.Earlier != nil && HasBusy(rn.in.Earlier) && len(a.Before.Plans) > 0
+	if len(Confirmed(a)) > 0 || finishedByOthers {
 		endAsApplied(a)
 	}
 	return nil

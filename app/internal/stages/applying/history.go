@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// readHistory reads what is behind the plan: its merges, their approvals, and what they mean for each root.
+// readHistory reads the merges that the plan includes, their approvals, and what they mean for each root.
 func (rn *runner) readHistory(ctx context.Context) error {
 	a := rn.apply
 	if err := readApplyComments(ctx, rn.Stage, rn.in, rn.target); err != nil {
@@ -31,7 +31,7 @@ func (rn *runner) readHistory(ctx context.Context) error {
 	return errors.Join(tracePast(ctx, a, rn.session, rn.snap, rn.target, rn.approved), findHotfixes(a, rn.approved))
 }
 
-// readAttempts fetches the ledger, and finds out what became of the steps whose end nobody saw.
+// readAttempts fetches the ledger, and finds out what became of steps that a crash interrupted.
 func (rn *runner) readAttempts(ctx context.Context) (err error) {
 	rn.snap, err = rn.in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -40,7 +40,7 @@ func (rn *runner) readAttempts(ctx context.Context) (err error) {
 	return errors.Join(noteConfirmed(rn.apply, rn.snap), readUnended(rn.apply, rn.snap))
 }
 
-// listMerges reads the merges of an apply that cannot start, so that their pull requests show why.
+// listMerges reads the merges of an apply that cannot start, so that their pull requests can show why.
 func (rn *runner) listMerges(ctx context.Context) error {
 	snap, err := rn.in.Site.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -86,7 +86,8 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	return readQuorum(ctx, a, rn.asker().approvals(), snap, rn.approved)
 }
 
-// tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.
+// tracePast finds what holds each root back: an earlier environment that has yet to apply, a revoked approval, or a
+// merge without an approval.
 func tracePast(ctx context.Context, a *Apply, session *planning.Session, now *ledger.Snapshot, t Target, approved []cover.Merge) (err error) {
 	a.revoked, err = readRevoked(a, now)
 	if err != nil {
@@ -101,7 +102,8 @@ func tracePast(ctx context.Context, a *Apply, session *planning.Session, now *le
 	return err
 }
 
-// noteHistories adds the dropped merges to the warnings, and stores the idle ones with the apply.
+// noteHistories warns of the merges that no longer count for a root, and stores the merges whose code a root has not
+// run yet.
 func noteHistories(a *Apply) {
 	a.States.Idle = maps.Clone(a.States.Idle)
 	for _, id := range a.identities {
@@ -126,7 +128,8 @@ func withIdle(all map[string]record.Idle, root rootstate.Identity, merges []reco
 	return all
 }
 
-// idle returns the code that members have deployed and not run.
+// idle returns, by root, the merges that were deployed with an empty plan. Their code has not run yet, so its approval
+// still matters.
 func (a *Apply) idle() map[string]record.Idle {
 	if a.Correction != nil {
 		return a.Correction.Idle
@@ -134,7 +137,7 @@ func (a *Apply) idle() map[string]record.Idle {
 	return cmp.Or(a.States, &record.States{}).Idle
 }
 
-// readNotRun brings the idle merges up to date with the range and with revocations.
+// readNotRun updates the list of merges whose code has not run, with the unapplied merges and with revocations.
 func readNotRun(a *Apply, snap *ledger.Snapshot) (err error) {
 	switch {
 	case a.Correction != nil: // its commit is deployed
@@ -145,7 +148,7 @@ func readNotRun(a *Apply, snap *ledger.Snapshot) (err error) {
 	return err
 }
 
-// readRevoked returns the unapplied and idle merges whose pull request was last revoked, not approved.
+// readRevoked returns the revoked approvals of the merges that have not applied, or whose code has not run.
 func readRevoked(a *Apply, snap *ledger.Snapshot) (map[string]rootstate.Revocation, error) {
 	if a.Release != nil && !a.Release.AppliesOnMerge { // approvals of merges mean nothing there
 		return map[string]rootstate.Revocation{}, nil
@@ -153,7 +156,7 @@ func readRevoked(a *Apply, snap *ledger.Snapshot) (map[string]rootstate.Revocati
 	return a.records(snap).Revocations(a.Merges, a.idle())
 }
 
-// revokedSince names a merge of some members that was revoked after the apply was decided, or returns "".
+// revokedSince returns a sentence about a merge of some roots whose approval was revoked after the apply began, or "".
 func revokedSince(a *Apply, snap *ledger.Snapshot, members []string) (string, error) {
 	revoked, err := readRevoked(a, snap)
 	included := a.span()

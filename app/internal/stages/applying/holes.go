@@ -6,11 +6,12 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// isHole reports whether a member reads an output that has no value yet. Such a member is
-// held, and planned again once its upstream is applied.
+// isHole reports whether a root could not be planned, because it reads an output that has no value yet. It is planned
+// again once its upstream root has applied.
 func (a *Apply) isHole(member string) bool { return a.Set.Members[member].IsHole() }
 
-// withoutHoles also leaves out a reader that was a hole when it was approved. It gets the round that its approver was told of.
+// withoutHoles leaves out the roots that cannot be planned until an upstream output exists. That includes one that
+// could not be planned when it was approved, because its approver was told that it would need another approval.
 func withoutHoles(a *Apply, r cover.Report) cover.Report {
 	wasHole := map[string]bool{}
 	for _, v := range r.Members {
@@ -19,8 +20,8 @@ func withoutHoles(a *Apply, r cover.Report) cover.Report {
 	return r.WithoutHoles(func(member string) bool { return a.isHole(member) || wasHole[member] })
 }
 
-// gatePlan returns a set as a gate compares it. Only the set's own holes are exempt: a hole of
-// the main pass has a real plan in its round.
+// gatePlan returns a set in the form that a gate compares with approvals. Only roots that this set could not plan are
+// exempt from the comparison, even if the main pass could not plan others.
 func gatePlan(set *planning.PlanSet) *gate.Plan {
 	p := &gate.Plan{Side: set.Side(), Nothing: set.Nothing(), Holes: map[string][]string{}}
 	for name, m := range set.Members {
@@ -33,7 +34,7 @@ func gatePlan(set *planning.PlanSet) *gate.Plan {
 	return p
 }
 
-// uncoverReshaped removes the coverage of members whose real plan does not match their preview.
+// uncoverReshaped withdraws the approval of each root whose real plan differs from the preview that was approved.
 func uncoverReshaped(a *Apply, r cover.Report, set *planning.PlanSet) cover.Report {
 	for i, v := range r.Members {
 		if v.Status != cover.Covered || !a.Set.Members[v.Member].Previewed {

@@ -29,7 +29,7 @@ func (a *Apply) hotfixPlan(component string) (*planning.PlanSet, error) {
 	return a.Set.Only(a.Set.WithGroups(members))
 }
 
-// HotfixWith returns the hotfixPlan that has a digest, or nil.
+// HotfixWith returns the plan of the component whose hotfix gate has a digest, or nil.
 func (a *Apply) HotfixWith(d digest.Digest) *planning.PlanSet {
 	if a.Set == nil {
 		return nil
@@ -42,7 +42,8 @@ func (a *Apply) HotfixWith(d digest.Digest) *planning.PlanSet {
 	return nil
 }
 
-// findHotfixes notes the members whose present plan is approved at a hotfix gate.
+// findHotfixes finds the roots whose current plan is approved as a hotfix, which lets them apply before the earlier
+// environments have.
 func findHotfixes(a *Apply, approved []cover.Merge) error {
 	a.hotfixes = map[string][]*cover.Merge{}
 	if err := findHotfixQuorums(a); err != nil {
@@ -64,7 +65,7 @@ func findHotfixes(a *Apply, approved []cover.Merge) error {
 			lacks := slices.Collect(maps.Values(p.Lacks))
 			switch {
 			case !digest.Same(p.Digest, plan.Doc.Digest):
-			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // it adds up with others
+			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // not enough alone, but enough with approvals at other commits
 			case p.Revoked || len(lacks) > 0:
 				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
 			case p.Hash() == plan.Hash():
@@ -77,7 +78,8 @@ func findHotfixes(a *Apply, approved []cover.Merge) error {
 	return nil
 }
 
-// findHotfixQuorums is findHotfixes for people who approved one plan at the hotfix gates of different commits.
+// findHotfixQuorums finds the hotfixes that have enough approvals only when those given at different commits are added
+// up.
 func findHotfixQuorums(a *Apply) error {
 	for _, component := range a.Set.Selection.Order() {
 		name := project.HotfixGate(a.Policy.Env.Gate, component)
@@ -105,7 +107,7 @@ func findHotfixQuorums(a *Apply) error {
 	return nil
 }
 
-// relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
+// relyOnHotfixes adds the approvals of hotfixes to those that are checked before each step and recorded at the end.
 func relyOnHotfixes(a *Apply) {
 	r := cover.Report{Also: a.hotfixes}
 	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
@@ -134,7 +136,8 @@ func hotfixRequests(a *Apply) (requests []request, _ error) {
 	return requests, nil
 }
 
-// waitingComponents returns those that wait for an earlier environment. The ones that the newest merges changed come first.
+// waitingComponents returns the components that wait for an earlier environment. Those that the newest merges changed
+// come first.
 func waitingComponents(a *Apply) (components []string) {
 	var members []string
 	for _, m := range a.Merges {
@@ -148,13 +151,15 @@ func waitingComponents(a *Apply) (components []string) {
 	return components
 }
 
-// HotfixLine returns the line that has been offered at a hotfix gate with a digest, or the zero Line.
+// HotfixLine returns the approve line that was offered for a hotfix, or the zero Line if there was none or its commit
+// has applied.
 func HotfixLine(snap *ledger.Snapshot, t Target, named report.Line) (report.Line, error) {
 	plans, err := guards.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
 	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.member) == named.Op })
 	if len(plans) == 0 || !unapplied {
 		return report.Line{}, err
 	}
-	named.Sources, named.Member = plans[len(plans)-1].Sources, t.member
+	named.Sources = plans[len(plans)-1].Sources
+	named.Member = t.member
 	return named, err
 }

@@ -14,8 +14,8 @@ func creates(action changeset.Action) bool {
 	return action == changeset.Create || action == changeset.Replace
 }
 
-// onceOnly returns the members whose plans do harm if they are applied twice: they create resources, or
-// run commands, actions or destroy-time provisioners. The plan of a hole is not known yet.
+// onceOnly returns the roots whose plans do harm if they are applied twice: they create resources, or run commands,
+// actions or destroy-time provisioners. A root that has no plan yet counts too.
 func onceOnly(set *planning.PlanSet) map[string]bool {
 	once := map[string]bool{}
 	for name, m := range set.Members {
@@ -33,7 +33,7 @@ func onceOnly(set *planning.PlanSet) map[string]bool {
 	return once
 }
 
-// readUnended reads what the ledger knows of steps that have not ended.
+// readUnended reads what the ledger knows of steps that started and never reported their end.
 func readUnended(a *Apply, snap *ledger.Snapshot) error {
 	if len(a.Holds.Running) == 0 {
 		return nil

@@ -18,8 +18,8 @@ import (
 // ErrNotDue means that an apply with IfDue had no reason to run.
 var ErrNotDue = errors.New("no apply is due")
 
-// prepareJob brings the ledger up to date for a job, which may run before the record job and
-// the comment job. It returns the mark to store, or nil.
+// prepareJob records missing merges and reads comments, because an apply job may run before the jobs that do so. It
+// returns the mark that tells later jobs what this one has seen, or nil.
 func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Mark, error) {
 	if !in.Job && !in.IfDue || in.Wave > 1 {
 		return nil, nil
@@ -55,15 +55,17 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 	return nil, fmt.Errorf("%w: %s", ErrNotDue, cmp.Or(t.Refusal, "the apply of "+project.Short(t.Commit)+" failed or is waiting, and there is no new approval"))
 }
 
-// recordMissing records the branch if the commit has no merge record or one is provisional, since an
-// approval would be missing.
+// recordMissing records the branch's merges if the commit has no record or a record is not final. The apply would
+// otherwise miss an approval.
 func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	merges, err := MergesOf(snap, t)
-	if err != nil || len(merges) > 0 && merges[0].Commit == t.Commit && !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional }) {
+	isRecorded := len(merges) > 0 && merges[0].Commit == t.Commit
+	allFinal := !slices.ContainsFunc(merges, func(m record.Merge) bool { return m.Provisional })
+	if err != nil || isRecorded && allFinal {
 		return err
 	}
 	defer repository.SetSnapshot(in.Site, nil)

@@ -14,9 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// WithoutLapsed returns a stopped apply for display, without the approvals that have been revoked or dismissed since
-// it ran. Neither starts a run, so the stored one would go on promising an apply. It checks the merges that
-// share a root with one merge, and returns a itself if all are still valid.
+// WithoutLapsed returns a copy of a stopped apply, for display, without the approvals that were revoked or dismissed
+// since it ran. No new run follows those events, so the stored one would still promise an apply. It checks the merges
+// that share a root with the given one, and returns a itself if all are still valid.
 func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, of record.Merge) (*Apply, error) {
 	if a.Report.Green == nil || a.Set == nil || a.Correction != nil {
 		return a, nil
@@ -33,7 +33,8 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	votes, err := approvals.Votes(ctx, snap, keys, a.Set.Side())
 	atGates := slices.ContainsFunc(a.includedCommits(), func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) })
-	if err != nil || !slices.ContainsFunc(plans, hasLapsed) && len(votes) >= len(keys) && !atGates {
+	mayHaveLapsed := slices.ContainsFunc(plans, hasLapsed) || len(votes) < len(keys) || atGates
+	if err != nil || !mayHaveLapsed {
 		return a, err
 	}
 	plans, err = approvals.Plans(ctx, snap, a.Set.Side())
@@ -51,14 +52,13 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		return a, err
 	}
 	withdrawCover(now, now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
-	shown.Report.Green = new(*a.Report.Green)
 	writeReport(now)
 	return now, nil
 }
 
 func hasLapsed(plan cover.Merge) bool { return plan.Revoked || len(plan.Lacks) > 0 }
 
-// countedFor selects the keys of the approved plans that the run found valid, and that concern a merge's roots.
+// countedFor returns a filter for the approved plans that the run found valid, and that concern the roots of a merge.
 func countedFor(a *Apply, of record.Merge) func(key string) bool {
 	included := a.span()
 	roots := slices.DeleteFunc(slices.Clone(a.Members), func(root string) bool { return !included.Carries(of, root) })
@@ -77,11 +77,11 @@ func countedFor(a *Apply, of record.Merge) func(key string) bool {
 	}
 }
 
-// withdrawCover gives the members that had approvals and have not applied their present verdict, if they are uncovered.
+// withdrawCover shows each root that has lost its approvals as uncovered, unless it has already applied.
 func withdrawCover(a *Apply, now cover.Report) {
 	rows := slices.Clone(a.Cover)
 	for _, row := range coverRows(now) {
-		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // its reason counts them
+		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // then its reason says how many approvals it has
 		i := slices.IndexFunc(rows, func(old report.Cover) bool {
 			return old.Member == row.Member && (old.Status == report.Covered || hadVotes)
 		})

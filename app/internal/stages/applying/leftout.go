@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// findLeftOut finds the roots that the rules leave out, and warns of the merges that they miss.
-// It refuses if nobody has excluded such a root.
+// findLeftOut finds the roots that the root rules no longer declare, and warns of the merged changes that they miss.
+// It refuses if such a root was not excluded on purpose.
 func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	a := rn.apply
 	left := rootstate.LeftOut{States: rn.session.Left.States, Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}

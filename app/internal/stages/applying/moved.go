@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// moved returns the members whose reads changed since they were planned, in this apply or an
-// earlier one. No earlier approval covers them. again is the new plan, or nil.
+// moved returns, by root, the upstream outputs that have changed since it was planned, in this apply or an earlier
+// one. No earlier approval covers such a root. again is the new plan, or nil.
 func (a *Apply) moved(again *planning.PlanSet) map[string][]run.InputRead {
 	out := map[string][]run.InputRead{}
 	add := func(member string, reads []run.InputRead) {
@@ -47,7 +47,7 @@ func (a *Apply) moved(again *planning.PlanSet) map[string][]run.InputRead {
 	return out
 }
 
-// plansOf are the plans of a member in the passes of this apply, oldest first.
+// plansOf are the plans of a root in the passes of this apply, oldest first.
 func (a *Apply) plansOf(member string) []*planning.PlannedMember {
 	out := []*planning.PlannedMember{a.Set.Members[member]}
 	for _, p := range a.Later {
@@ -58,14 +58,14 @@ func (a *Apply) plansOf(member string) []*planning.PlannedMember {
 	return out
 }
 
-// lastPlan is the newest plan of a member in a pass of this apply.
+// lastPlan is the newest plan of a root in a pass of this apply.
 func (a *Apply) lastPlan(member string) *planning.PlannedMember {
 	plans := a.plansOf(member)
 	return plans[len(plans)-1]
 }
 
-// movedSince returns the reads that changed since an earlier plan of the member. For a hole that is
-// all of them, so it always gets a round.
+// movedSince returns the upstream outputs whose values differ from those in an earlier plan of a root. An output that
+// was unknown then counts as changed.
 func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []run.InputRead {
 	var out []run.InputRead
 	for _, now := range m.Reads {
@@ -93,12 +93,12 @@ func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []ru
 	return out
 }
 
-// readsWithin reports whether a member was grouped with its upstream.
+// readsWithin reports whether a root was planned in one group with the root whose output it reads.
 func readsWithin(m *planning.PlannedMember, r run.InputRead) bool {
 	return slices.ContainsFunc(m.Within, func(x run.InputRead) bool { return x.From == r.From && x.Output == r.Output })
 }
 
-// uncoverMoved removes the coverage of members whose reads changed.
+// uncoverMoved withdraws the approval of each root that reads an output which has changed.
 func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report {
 	for i, v := range r.Members {
 		if v.Status == cover.Covered && len(moved[v.Member]) > 0 {
@@ -109,7 +109,7 @@ func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report
 	return r
 }
 
-// anyRead returns the reads that may have changed when the earlier plan is unknown.
+// anyRead treats every output that a root reads as changed, for when its earlier plan is unknown.
 func anyRead(m *planning.PlannedMember) []run.InputRead {
 	var out []run.InputRead
 	for _, r := range m.Reads {

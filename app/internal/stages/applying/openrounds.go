@@ -11,8 +11,9 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// coverByRounds covers the members that an open round of this commit has approved with the inputs that they have now:
-// a reader that waited for its upstream in that round, or a root that failed in it. It returns opened with the gates that they rely on.
+// coverByRounds marks a root as covered if an approved round of this commit had its plan with the same inputs. Such a
+// root waited for its upstream in that round, or failed in it. The result is opened with the gates of those rounds
+// added.
 func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet, covered cover.Report, opened []Opened) ([]Opened, error) {
 	opened = slices.Clone(opened)
 	for i, v := range covered.Members {
@@ -32,7 +33,7 @@ func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, s
 	return opened, nil
 }
 
-// lastLaterPass returns the newest pass after a main one that has a member, in this apply or the previous one.
+// lastLaterPass returns the newest pass after a main one that has a root, in this apply or the previous one.
 func lastLaterPass(a *Apply, member string) *Pass {
 	for _, p := range slices.Backward(slices.Concat(a.earlierPasses, a.Later)) {
 		if p.State.Members[member] != nil {
@@ -44,7 +45,8 @@ func lastLaterPass(a *Apply, member string) *Pass {
 
 func (g Opened) isRound() bool { return project.ParseGate(g.Gate).Suffix == project.RoundSuffix }
 
-// leftInRound reports whether the pass ran under a round and did not finish a member, whose inputs are the same in a later set.
+// leftInRound reports whether this pass had an approved round, did not finish a root, and read the same inputs for it
+// as a later plan.
 func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
 	state := p.State.Members[member]
 	if !slices.ContainsFunc(p.Opened, Opened.isRound) || state.Status == run.Applied || state.Status == run.NoChanges {
@@ -53,7 +55,8 @@ func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
 	return len(state.Reads) == 0 && len(movedSince(later.Members[member], p.Set.Members[member])) == 0
 }
 
-// roundCovers reports whether all gates of a pass are still open, and the plan approved at one of its rounds covers a member of a set.
+// roundCovers reports whether the approvals of a pass are all still valid, and one of its approved plans covers a root
+// of a set.
 func (ex *execution) roundCovers(ctx context.Context, snap *ledger.Snapshot, p *Pass, set *planning.PlanSet, member string) (covers bool, _ error) {
 	for _, g := range p.Opened {
 		v, approved, err := ex.asker().approvedAt(ctx, snap, g, p.Set)

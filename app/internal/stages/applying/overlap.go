@@ -24,11 +24,11 @@ type Overlap struct {
 	Lease *stage.SharedLease
 	// Running are the applies that hold the lease too, as they were last stored. Each has been through [HandOver].
 	Running []*Apply
-	// Ended are those that the previous apply left some members to.
+	// Ended are those that the previous apply left some roots to.
 	Ended []*Apply
 }
 
-// Beside returns the input for an apply that may overlap others.
+// Beside returns the input for an apply that may run at the same time as others.
 func Beside(in ApplyInput, o Overlap) ApplyInput {
 	in.overlap = o
 	return in
@@ -40,21 +40,21 @@ var (
 	ErrNotUnderWay = errors.New("another apply is just starting or ending")
 )
 
-// Admits reports whether other applies may start beside a running one.
+// Admits reports whether other applies of the environment may start while this one runs.
 func Admits(a *Apply) bool { return a.State.Independent }
 
 // CanOverlap reports whether the applies of an environment may run beside each other.
 func CanOverlap(env project.Env) bool { return env.ByRoot && env.WaveGate == "" }
 
-// HasBusy reports whether an apply has left members alone because of another one.
+// HasBusy reports whether an apply has skipped some roots because a concurrent apply has them.
 func HasBusy(a *Apply) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(a.Stops)), record.Stop.Busy)
 }
 
-// Reserved returns the members that a running apply may still change.
+// Reserved returns the roots that a running apply may still change.
 func Reserved(a *Apply) []string { return rootstate.Reserved(a.Passes(), a.Stops) }
 
-// Awaited returns the commits of the applies that an apply has left members to.
+// Awaited returns the commits of the concurrent applies that some of this apply's roots wait for.
 func Awaited(a *Apply) (commits []string) {
 	for _, name := range slices.Sorted(maps.Keys(a.Stops)) {
 		if stop := a.Stops[name]; stop.Cause == record.Applying {
@@ -64,8 +64,8 @@ func Awaited(a *Apply) (commits []string) {
 	return commits
 }
 
-// Shows returns the merge commits that are to show an apply. One that is in an apply beside it stays with that,
-// unless this one has planned a member for it.
+// Shows returns the merges whose pull requests should show this apply. A merge that a concurrent apply includes keeps
+// showing that one, unless this one has planned one of its roots.
 func Shows(a *Apply) (commits []string) {
 	included, awaited := RangeOf(a), Awaited(a)
 	planned := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.Stops[name].Busy() })
@@ -78,8 +78,8 @@ func Shows(a *Apply) (commits []string) {
 	return commits
 }
 
-// HandOver records what a running apply has finished, and reserves the rest for it. a is a copy:
-// the apply itself continues, and learns of this from the ledger.
+// HandOver lets a newer apply start beside a running one. It records what the running apply has finished, and reserves
+// its other roots for it. a is a stored copy: the apply itself continues, and learns of this from the ledger.
 func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Time) error {
 	defer repository.SetSnapshot(site, nil)
 	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
@@ -95,7 +95,8 @@ func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Tim
 	})))
 }
 
-// endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
+// endBeside records the end of an apply after a newer one has started. It drops the closed gates of roots, because the
+// newer apply asks for those approvals.
 func endBeside(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	a.Gates = a.Gates.Without(isClosedRootGate)
 	a.handedOver = true
@@ -106,16 +107,16 @@ func endBeside(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootstat
 	return recordPart(a, snap, env, end)
 }
 
-// HandedOver reports whether an apply that has just ended was followed by a newer one.
+// HandedOver reports whether a newer apply started while this one, which has just ended, was running.
 func HandedOver(a *Apply) bool { return a.handedOver }
 
-// LeftToOthers reports whether an apply that has just ended had handed one of its members over to a newer one.
+// LeftToOthers reports whether an apply that has just ended had handed one of its roots over to a newer one.
 func LeftToOthers(a *Apply, member string) bool {
 	return a.handedOver && slices.Contains(a.Members, member) && !slices.Contains(a.lastReserved, member)
 }
 
-// DueBeside reports whether another apply of a target could get further than the newest one, which is of the same
-// commit. running may include that.
+// DueBeside reports whether a new apply of a commit could get further than its newest one, while others are running.
+// running may include the newest.
 func DueBeside(ctx context.Context, client *repository.Client, t Target, newest *Apply, running []*Apply, now time.Time) (bool, error) {
 	var reserved []string
 	for _, a := range running {
@@ -127,7 +128,7 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 	if RangeOf(newest).Unblocked(newest.Stops, reserved) {
 		return true, nil
 	}
-	// The ledger has the stops of several runs, and of a running one only after it has handed over.
+	// Use this run's own stops. The ledger mixes those of several runs, and may lack those of a running one.
 	left := newest.facts().Left(newest.end(now))
 	maps.DeleteFunc(left, func(name string, stop record.Stop) bool { return stop.Busy() || slices.Contains(reserved, name) })
 	snap, err := client.Snapshot(ctx)
@@ -139,7 +140,9 @@ func DueBeside(ctx context.Context, client *repository.Client, t Target, newest 
 	if err := errors.Join(rangeErr, err); err != nil {
 		return false, err
 	}
-	env.Holds.Stopped, env.Holds.Commit, env.Holds.Seen = left, t.Commit, newest.Seen
+	env.Holds.Stopped = left
+	env.Holds.Commit = t.Commit
+	env.Holds.Seen = newest.Seen
 	news, err := newsIn(snap, t, scope, env, now)
 	return news.Resumes(true), err
 }
@@ -158,7 +161,7 @@ func (o Overlap) tokens() (tokens []string) {
 	return tokens
 }
 
-// busy returns the members that a session has to leave to the running applies, or nil.
+// busy returns the roots that a session has to leave to the running applies, or nil.
 func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootstate.Env) (rootstate.Stops, error) {
 	if len(o.Running) == 0 {
 		return nil, nil //nolint:nilnil // an empty map
@@ -171,12 +174,12 @@ func (o Overlap) busy(ctx context.Context, session *planning.Session, env rootst
 	return env.Busy(running, estate), err
 }
 
-// isQueued reports whether every selected member waits for another apply.
+// isQueued reports whether every selected root waits for another apply.
 func isQueued(a *Apply) bool {
 	return HasBusy(a) && !slices.ContainsFunc(slices.Collect(maps.Keys(a.Set.Members)), func(name string) bool { return !a.Stops[name].Busy() })
 }
 
-// mayBeOfOthers returns a function that reports whether another apply may be changing a member.
+// mayBeOfOthers returns a function that reports whether another apply may be changing a root.
 func mayBeOfOthers(a *Apply) func(member string) bool {
 	own := Reserved(a)
 	for _, name := range own {
@@ -185,7 +188,7 @@ func mayBeOfOthers(a *Apply) func(member string) bool {
 	return func(member string) bool { return !slices.Contains(own, member) && slices.Contains(a.Members, member) }
 }
 
-// ownMembers returns the members that the apply has not handed over.
+// ownMembers returns the roots that the apply has not handed over.
 func (ex *execution) ownMembers(ctx context.Context) ([]string, error) {
 	a := ex.apply
 	if !a.State.Independent {

@@ -17,8 +17,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Pass is a set of members planned together, with its authorisation and progress. The main pass
-// plans everything, and later passes replan held members.
+// Pass is a set of roots that are planned together, with its approvals and progress. The main pass plans every
+// selected root. A later pass plans roots again, with the outputs that earlier passes produced.
 type Pass struct {
 	Set   *planning.PlanSet `json:"set,omitempty"`
 	State run.State         `json:"state"`
@@ -35,7 +35,7 @@ type Pass struct {
 	Moved map[string][]run.InputRead `json:"moved,omitempty"`
 }
 
-// Opened is a gate of the apply's op that let a pass apply.
+// Opened identifies the approval at a gate that let a pass apply.
 type Opened struct {
 	// Op is set if it differs from the apply's. Base is the base gate of a round or wave.
 	Op     string        `json:"op,omitempty"`
@@ -46,10 +46,10 @@ type Opened struct {
 	Sources string `json:"sources,omitempty"`
 }
 
-// opOf is the op of one of the apply's gates.
+// opOf returns the name under which the ledger records one of the apply's gates.
 func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 
-// newState is the state machine of a set.
+// newState returns the initial progress of a set, with every root pending.
 func (a *Apply) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
 		Commit: a.Commit, Base: a.Base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
@@ -89,7 +89,7 @@ func (a *Apply) Further() []*Pass {
 // AllPasses returns the main pass and the later ones, whether or not they have started.
 func (a *Apply) AllPasses() []*Pass { return slices.Concat([]*Pass{&a.Pass}, a.Later) }
 
-// begin makes a new pass the current one.
+// begin makes a pass the current one, and stores the apply.
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
 	if ex.apply.current() != p { // asking its gate has already added a round or a wave
@@ -157,7 +157,7 @@ func (ex *execution) checkPass(ctx context.Context, snap *ledger.Snapshot) (stri
 	return ex.checkPassBy(ctx, ex.asker(), snap)
 }
 
-// checkPassBy decides the gates and merges that the pass relies on, by the rules of k.
+// checkPassBy checks again the approvals that the pass relies on, by the policy of k.
 func (ex *execution) checkPassBy(ctx context.Context, k asker, snap *ledger.Snapshot) (string, error) {
 	return k.checkApprovals(ctx, snap, ex.pass.Opened, ex.pass.Set, func(merge string) bool {
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// plan plans the target. It ends the apply if that fails, or if every member is in another apply.
+// plan plans the target. It ends the apply if that fails, or if every root is in another apply.
 func (rn *runner) plan(ctx context.Context) error {
 	a := rn.apply
 	withdraw := rn.in.announceRetry(ctx, rn.Stage, rn.target)
@@ -33,7 +33,7 @@ func (rn *runner) plan(ctx context.Context) error {
 	return nil
 }
 
-// planTarget plans with plan credentials. It ends the apply if a failed plan stops every member.
+// planTarget plans with plan credentials. It ends the apply if a failed plan stops every root.
 func (rn *runner) planTarget(ctx context.Context) (err error) {
 	a := rn.apply
 	t := rn.target

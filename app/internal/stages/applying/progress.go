@@ -24,8 +24,8 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 	return repository.EnvUpdate(a.Prefix, a.Policy.Env.Name, edit)
 }
 
-// followRoots brings the records up to date with renamed or left-out roots, and renamed environments. It stores
-// them at once, so that notes and other runs know the new names too.
+// followRoots updates the ledger for roots that were renamed or are no longer declared, and for renamed environments.
+// It writes at once, so that notes and other runs know the new names too.
 func followRoots(ctx context.Context, a *Apply, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		for _, name := range session.Scope.Former {
@@ -36,7 +36,8 @@ func followRoots(ctx context.Context, a *Apply, in ApplyInput, session *planning
 			env.Inherit(former)
 		}
 		env.Follow(a.identities)
-		a.Holds.Holds, a.Holds.Running = env.Holds.Holds, env.Holds.Running
+		a.Holds.Holds = env.Holds.Holds
+		a.Holds.Running = env.Holds.Running
 		if a.Correction != nil {
 			a.Correction.Idle = env.States.Idle
 		} else {
@@ -55,12 +56,13 @@ func followRoots(ctx context.Context, a *Apply, in ApplyInput, session *planning
 	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed or left-out roots", follow))
 }
 
-// claim pushes the attempt record, which blocks older commits. It returns ErrTaken if a newer run
-// has written one.
+// claim records on the ledger that this apply has started, which keeps older commits from applying. It returns
+// record.ErrTaken if a newer run has done so first.
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if trackSteps(a, env); env.Owns(a.Token) || env.Continues(a.Token) {
+		trackSteps(a, env)
+		if env.Owns(a.Token) || env.Continues(a.Token) {
 			return changesFiles(a, snap, starting)
 		}
 		attempt := record.Attempt{
@@ -111,7 +113,8 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		end.Cancelled = cancelled.Error()
 	}
 	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if untrackSteps(a, env); env.Continues(a.Token) {
+		untrackSteps(a, env)
+		if env.Continues(a.Token) {
 			return endBeside(a, snap, env, end)
 		}
 		if !env.Owns(a.Token) {
@@ -123,15 +126,18 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 		if complete {
 			return changesFiles(a, snap, ended)
 		}
-		env.Attempt.ApprovedBy, env.Attempt.Passed = lists.Union(env.Attempt.ApprovedBy, usedApprovers(a)), passedCommands(a)
+		env.Attempt.ApprovedBy = lists.Union(env.Attempt.ApprovedBy, usedApprovers(a))
+		env.Attempt.Passed = passedCommands(a)
 		return recordPart(a, snap, env, end)
 	})))
 }
 
-// recordPart records how far an apply has got with its own members, without counting its commit as applied.
+// recordPart records how far an apply has got with the roots that it has not handed over, without counting its commit
+// as applied.
 func recordPart(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	facts := a.facts()
-	own, behind := env.Own(facts, a.Token), slices.Sorted(maps.Keys(facts.Left(end)))
+	own := env.Own(facts, a.Token)
+	behind := slices.Sorted(maps.Keys(facts.Left(end)))
 	finished := slices.DeleteFunc(lists.Without(a.State.Order, behind), func(name string) bool { return !own(name) })
 	env.After(facts, end)
 	part, err := a.strategy().partFiles(a, snap, finished, behind, end.EndedAt)
@@ -156,11 +162,11 @@ func planFiles(a *Apply, snap *ledger.Snapshot, via string) ([]ledger.File, erro
 	return files, err
 }
 
-// writeApplied records that every member is up to date, with the plan, unless that is recorded. It may
-// release held, which can be nil.
+// writeApplied records that every root is up to date, and stores the plan. It does nothing if that is already
+// recorded. It may release the lease held, which can be nil.
 func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
-	known, err := site.Ledger.Offline(ctx) // it has what became of the plans at this apply's gates
+	known, err := site.Ledger.Offline(ctx) // it shows which plans were not stored because they seem to show a secret
 	if err != nil {
 		return err
 	}
@@ -170,7 +176,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		token = ""
 	}
 	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		if untrackSteps(a, env); env.Continues(a.Token) { // a newer commit has started, whose record follows
+		untrackSteps(a, env)
+		if env.Continues(a.Token) { // a newer commit has started, whose record follows
 			return endBeside(a, snap, env, a.end(st.Now()))
 		}
 		files, err := recordFiles(a, snap, done, *env)

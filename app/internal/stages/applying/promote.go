@@ -65,7 +65,7 @@ type promoter struct {
 	head string
 	// ofMerges is the policy before the release's own gate replaced the environment's.
 	ofMerges guards.Policy
-	// onMerge are the approved plans that a green apply would have. They do not authorise a release.
+	// onMerge are the plans that were approved on pull requests and commits. They do not authorise a release.
 	onMerge []cover.Merge
 }
 
@@ -111,7 +111,7 @@ func (p *promoter) findRelease(ctx context.Context) error {
 
 // releasePolicy gives a policy the main gate of a release. flag is the value of --gate.
 func releasePolicy(policy guards.Policy, flag string) (guards.Policy, error) {
-	policy.OnlyEnv = false // every env has these ops and gates
+	policy.OnlyEnv = false // all environments share these gate names, so an approval has to name one
 	switch env := &policy.Env; {
 	case flag != "" && env.WaveGate != "":
 		return policy, repository.Refusef("env %s has a wave gate (%s), so --gate cannot be used; omit it", env.Name, env.WaveGate)
@@ -218,7 +218,7 @@ func (p *promoter) canCheck(policy guards.Policy) bool {
 	return p.in.Site.Forge != nil || !needsForge
 }
 
-// readAuthors gives the gates what they need under the review rule.
+// readAuthors finds the authors of the release's merges, whose approvals do not count under the review rule.
 func (p *promoter) readAuthors(ctx context.Context) (err error) {
 	a := p.apply
 	upstream := p.session.Scope.UpstreamOf(a.Set.Selection.Order())
@@ -232,7 +232,8 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 	return err
 }
 
-// traceRelease reads the history that a green apply of the commit would have.
+// traceRelease reads the same history as an ordinary apply of the commit would, so that a release respects revoked
+// approvals.
 func (p *promoter) traceRelease(ctx context.Context) error {
 	in := p.in
 	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Member: in.Member, Commit: p.apply.Commit, Base: p.apply.Base})

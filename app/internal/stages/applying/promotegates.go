@@ -25,7 +25,7 @@ type Release struct {
 	Open []resume.Gate `json:"open"`
 	// AtGate are the roots that wait at such a gate.
 	AtGate map[string]bool `json:"atGate"`
-	// Rounds maps members held by an earlier promote to their round, or to 0 if none was requested yet.
+	// Rounds maps roots held by an earlier promote to their round, or to 0 if none was requested yet.
 	Rounds map[string]int `json:"rounds"`
 
 	gates      guards.ManualGates
@@ -50,7 +50,7 @@ func closedInRelease(gates GateList) (all []GatedPlan) {
 	return all
 }
 
-// releaseKind returns the kind of a gate whose op is a component.
+// releaseKind tells a gate for a component's owners from one of its gate steps, by name.
 func releaseKind(name string) applygates.Kind {
 	if applygates.KindOf(name, "") == applygates.Owners {
 		return applygates.Owners
@@ -58,8 +58,9 @@ func releaseKind(name string) applygates.Kind {
 	return applygates.Component
 }
 
-// releaseRequest returns a component's gate for the whole document, or for the component's declaration
-// if it has nothing but gates. It is not needed if it guards no changes, or if a round of it has opened.
+// releaseRequest returns the request for a gate step of a release. The approval is of the whole plan, or of the
+// component's declaration if it has only gate steps. None is needed if the gate protects no changes, or if this pass
+// is an approved round of that gate.
 func (ex *execution) releaseRequest(step stepref.Ref) (_ request, needed bool) {
 	a := ex.apply
 	g := applygates.Gate{Kind: applygates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
@@ -98,7 +99,7 @@ func (ex *execution) checkOwners(ctx context.Context, step stepref.Ref) (bool, e
 	return open, err
 }
 
-// validGates returns the documents of a record's still valid approvals, by op.
+// validGates returns, by component, the approved plans that a resume record names and whose approvals are still valid.
 func (rn *runner) validGates(ctx context.Context, open []resume.Gate) (map[string]cover.Side, error) {
 	a := rn.apply
 	out := map[string]cover.Side{}

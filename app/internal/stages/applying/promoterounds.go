@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// recallHeld returns members that an earlier promote held for a round and that still have changes.
+// recallHeld holds the roots that an earlier promote left for a round, if they still have changes.
 func recallHeld(a *Apply) {
 	nothing := a.Set.Nothing()
 	for name := range a.Release.Rounds {
@@ -27,7 +27,7 @@ func recallHeld(a *Apply) {
 	}
 }
 
-// holdForRounds holds back what only a round may apply.
+// holdForRounds holds back the roots that need the approval of a round.
 func holdForRounds(a *Apply) error {
 	for _, name := range a.State.Order {
 		if _, held := a.Before.Held[name]; !held || a.State.Members[name].Status != run.Pending {
@@ -40,11 +40,11 @@ func holdForRounds(a *Apply) error {
 	return nil
 }
 
-// byComponents reports whether the release has only component gates.
+// byComponents reports whether this is a release without a main gate, so that only its components' gates apply.
 func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Gate == "" }
 
-// coverInRelease authorises members without a release-wide gate; their own gates are checked when they
-// start. A held member still needs its round, if there is any gate.
+// coverInRelease lets the roots of a release without a main gate proceed, because their components' gates are checked
+// when they start. A root that was held for a round still needs that round, if the release has any gate.
 func coverInRelease(a *Apply, set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
@@ -55,20 +55,21 @@ func coverInRelease(a *Apply, set *planning.PlanSet) cover.Report {
 		case nothing[m.Member]:
 			v.Status = cover.NothingToDo
 		case held && !hasOpenRound(a, m.Member) && len(roundGate(a, m.Member)) > 0:
-			v.Status, v.Reason = cover.Uncovered, "it was held back for a round"
+			v.Status = cover.Uncovered
+			v.Reason = "it was held back for a round"
 		}
 		r.Members = append(r.Members, v)
 	}
 	return r
 }
 
-// hasOpenRound reports whether the member's round opened in this apply.
+// hasOpenRound reports whether the root's round opened in this apply.
 func hasOpenRound(a *Apply, member string) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool { return a.gateState(p) == applygates.Open && p.Set.Members[member] != nil })
 }
 
-// roundGate returns the base gate of a member's round: the preceding gate in its component, or else
-// the release's first, if any.
+// roundGate returns the gate step whose approvers decide a root's round: the last one before it in its component, or
+// else the first of the release. It returns nil if there is none.
 func roundGate(a *Apply, member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	var own []stepref.Ref
@@ -88,8 +89,8 @@ func roundGate(a *Apply, member string) []stepref.Ref {
 	return nil
 }
 
-// waitingElsewhere returns the members that wait at a component gate or requested round, and their
-// dependents.
+// waitingElsewhere returns the held roots that planning again cannot help, with their dependents: they are stopped, or
+// wait at a closed gate.
 func waitingElsewhere(a *Apply, passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {
@@ -101,14 +102,14 @@ func waitingElsewhere(a *Apply, passes run.Passes) []string {
 	return a.Set.WithDependents(passes, names)
 }
 
-// waitingAtGates returns the members that wait at a component gate, and their dependents.
+// waitingAtGates returns the roots that wait at a component gate, and their dependents.
 func waitingAtGates(a *Apply, passes run.Passes) []string {
 	names := slices.DeleteFunc(passes.Held(), func(name string) bool { return !slices.Contains(a.AtGate, name) })
 	return a.Set.WithDependents(passes, names)
 }
 
-// startRounds requests one round per gate. Dependents of another round's members are requested after
-// it applies.
+// startRounds asks for the approval of roots that were planned again, with one round for each gate. It returns the
+// first pass that may start, or nil. Roots that depend on another round's are asked for after that has applied.
 func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *planning.PlanSet) (*Pass, error) {
 	a := ex.apply
 	if !a.byComponents() {
@@ -145,8 +146,8 @@ func (ex *execution) startRounds(ctx context.Context, passes run.Passes, set *pl
 	return nil, nil //nolint:nilnil // all of them wait
 }
 
-// roundAt returns the next round number at a gate. It reuses a pending number, but never one that
-// opened.
+// roundAt returns the number of the next round at a gate. It reuses the number of a round that still waits, but never
+// that of an approved one.
 func roundAt(a *Apply, at Opened, members []string) int {
 	n := 2
 	for _, name := range members {
@@ -160,7 +161,8 @@ func roundAt(a *Apply, at Opened, members []string) int {
 	return n
 }
 
-// heldForRounds returns the members that need a round, with its number.
+// heldForRounds maps each root of a release that still needs a round to that round's number, or to 0 if none was asked
+// for yet.
 func heldForRounds(a *Apply) map[string]int {
 	if !a.byComponents() {
 		return nil

@@ -15,11 +15,12 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// votesKey is where Apply.Approvers has the keys of the votes that count for a member. Only notes read them, because
-// a stored run does not know which holds and revocations void a vote.
+// votesKey returns the key of Apply.Approvers for the single approvals that count towards a root's required number.
+// Only notes use them, because a stored run does not know of later revocations.
 func votesKey(member string) string { return "votes for " + member }
 
-// readQuorum reads the approvals of single people, and notes the merges that older gates have approved.
+// readQuorum reads the single approvals that may add up to the required number. It also notes who has approved a merge
+// at the gates of older commits.
 func readQuorum(ctx context.Context, a *Apply, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
 	if a.Set == nil || a.Set.Document == nil {
 		return nil
@@ -36,7 +37,7 @@ func readQuorum(ctx context.Context, a *Apply, approvals history.Approvals, snap
 	return err
 }
 
-// noteVotes stores the votes that count for each member that is uncovered, or covered by them.
+// noteVotes stores the single approvals that count for each root, so that notes can show them.
 func noteVotes(a *Apply, covered cover.Report) {
 	if len(a.quorum.Votes) == 0 {
 		return
@@ -59,7 +60,7 @@ func noteVotes(a *Apply, covered cover.Report) {
 	}
 }
 
-// voteKeys returns those that noteVotes has stored for some members.
+// voteKeys returns the keys of the single approvals that count for some roots.
 func (a *Apply) voteKeys(members []string) (keys []string) {
 	for _, member := range members {
 		keys = lists.Union(keys, a.Approvers[votesKey(member)])
@@ -67,7 +68,7 @@ func (a *Apply) voteKeys(members []string) (keys []string) {
 	return keys
 }
 
-// awaitingVotes returns the members of a gate's plan for which approvals of other plans can count.
+// awaitingVotes returns the uncovered roots of a gate's plan. Single approvals of other plans can count for them.
 func awaitingVotes(a *Apply, g GatedPlan) (members []string) {
 	if g.Kind != applygates.Main && g.Kind != applygates.Root {
 		return nil
@@ -80,7 +81,7 @@ func awaitingVotes(a *Apply, g GatedPlan) (members []string) {
 	return members
 }
 
-// withVotes calls [applygates.WithVotes] with those of some valid votes that count at a gate.
+// withVotes adds to a gate's verdict the valid approvals that were given elsewhere and count for its roots.
 func withVotes(a *Apply, v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
 	counting := map[string]rootstate.Votes{}
 	for _, member := range awaitingVotes(a, g) {
@@ -90,7 +91,7 @@ func withVotes(a *Apply, v gate.Verdict, g GatedPlan, valid rootstate.Votes) gat
 	return applygates.WithVotes(v, counting, max(1, a.ApprovalRule(g.Op, g.Name).MinApprovals))
 }
 
-// checkVotes returns why the votes that count no longer let their members apply, or "".
+// checkVotes returns why the single approvals that added up for some roots no longer suffice, or "".
 func (k asker) checkVotes(ctx context.Context, snap *ledger.Snapshot, counts func(key string) bool) (string, error) {
 	a := k.apply
 	covering := a.current().Covering
@@ -113,7 +114,7 @@ func (k asker) checkVotes(ctx context.Context, snap *ledger.Snapshot, counts fun
 	return lacksQuorum(a, valid, approvals.Needed()), nil
 }
 
-// lacksQuorum names an unfinished member of the current pass whose votes do not suffice, or returns "".
+// lacksQuorum returns a sentence about an unfinished root that no longer has enough approvals, or "".
 func lacksQuorum(a *Apply, valid rootstate.Votes, needed int) string {
 	p := a.current()
 	for _, member := range p.State.Order {

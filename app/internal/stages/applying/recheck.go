@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// verdict decides a gate on a snapshot of the ledger, and writes nothing. It has the same question as ask,
-// or the server would start applies that only wait again.
+// verdict checks a gate's approvals on a snapshot of the ledger, and writes nothing. It must agree with ask, or the
+// server would start applies that only wait again.
 func (k asker) verdict(ctx context.Context, snap *ledger.Snapshot, g GatedPlan) (gate.Verdict, error) {
 	q, err := k.approvals().Question(ctx, g.Gate, g.Plan.Document)
 	if err != nil {
@@ -32,7 +32,7 @@ func (k asker) verdict(ctx context.Context, snap *ledger.Snapshot, g GatedPlan) 
 	return guards.DecideGate(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Plan: plan})
 }
 
-// recheck reports whether the approval that opened a gate is still valid.
+// recheck checks again the approval that opened a gate.
 func (k asker) recheck(ctx context.Context, snap *ledger.Snapshot, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
 	g := applygates.FromRecord(applygates.Other, record.Gate{Op: k.apply.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources})
 	for _, reached := range k.apply.reached() {
@@ -44,8 +44,8 @@ func (k asker) recheck(ctx context.Context, snap *ledger.Snapshot, at Opened, se
 	return k.verdict(ctx, snap, GatedPlan{Gate: g, Plan: set})
 }
 
-// approvedAt calls recheck and loads the approved plan. Its Doc is nil if the gate is closed or the plan is
-// not stored.
+// approvedAt checks again the approval that opened a gate, and loads the plan that it approved. That plan's Doc is nil
+// if the gate is now closed or the ledger lacks the plan.
 func (k asker) approvedAt(ctx context.Context, snap *ledger.Snapshot, at Opened, set *planning.PlanSet) (v gate.Verdict, approved cover.Side, err error) {
 	a := k.apply
 	if v, err = k.recheck(ctx, snap, at, set); err != nil || !v.Open {
@@ -56,8 +56,8 @@ func (k asker) approvedAt(ctx context.Context, snap *ledger.Snapshot, at Opened,
 	return v, approved, err
 }
 
-// checkApprovals returns why an approval of a gate or covering merge is no longer valid, or "". set
-// is what the gates bind.
+// checkApprovals returns why an approval that the apply relies on is no longer valid, or "". set is the plan at the
+// opened gates, and counts selects the approved plans to check.
 func (k asker) checkApprovals(ctx context.Context, snap *ledger.Snapshot, opened []Opened, set *planning.PlanSet, counts func(merge string) bool) (string, error) {
 	a := k.apply
 	for _, g := range opened {
@@ -103,7 +103,8 @@ func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string
 	})
 }
 
-// CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new approval.
+// CanResume reports whether a gate that the apply waits at is now open, or the gate of an older unapplied commit has a
+// new approval.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
 	k := asker{st, site, a}
 	if a.Release == nil {
@@ -119,7 +120,8 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 	return false, nil
 }
 
-// VerdictNow decides a closed gate again, for display. An approval or a revocation that leaves it closed starts no run.
+// VerdictNow checks a closed gate again, for display. The stored answer may be outdated, because an approval or a
+// revocation that leaves the gate closed starts no run.
 func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
 	lines, err := guards.GateLines(snap, a.Prefix, g.Op)
 	k := asker{st, site, a}

@@ -44,7 +44,7 @@ func (c *Correction) repair() *record.Repair {
 	return c.Repair
 }
 
-// replacementTarget reopens the commit that a root has applied. Any other would apply merges too.
+// replacementTarget returns the commit that a root has applied. Planning a newer one would also apply merges.
 func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Target, error) {
 	env, err := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
 	root := env.Root(in.repair.Root)
@@ -63,12 +63,15 @@ func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Ta
 		err = repository.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
 	}
 	t.correction = &Correction{Repair: in.repair, roots: env.Commits()}
-	t.base, t.Done, t.ahead, t.tried = t.Commit, false, nil, nil
+	t.base = t.Commit
+	t.Done = false
+	t.ahead = nil
+	t.tried = nil
 	return t, err
 }
 
-// narrow limits the plan of a replacement to the members that are at its commit. The others have
-// changes of their own left, and read the new outputs when they apply those.
+// narrow limits the plan of a replacement to the roots that have applied its commit. The others have changes of their
+// own left, and read the new outputs when they apply those.
 func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput) (err error) {
 	if r := c.repair(); r != nil {
 		plan.Only = slices.DeleteFunc(session.Scope.Members(), func(name string) bool { return c.roots.At(name) != plan.Head })
@@ -77,7 +80,7 @@ func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput)
 	return err
 }
 
-// LeftOut returns the dependents of a replacement's root that narrow has left out.
+// LeftOut returns the dependents of a replaced root that were not planned, because they are at another commit.
 func LeftOut(a *Apply) (names []string) {
 	for name, stop := range a.Holds.Stopped {
 		if c := a.Correction; slices.Contains(stop.Upstream, c.Repair.Root) && c.roots.At(name) != a.Commit {

@@ -1,6 +1,7 @@
 package applying
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -23,9 +24,7 @@ func writeReport(a *Apply) {
 	r.Resumed = a.Resumed
 	r.Rounds = a.Rounds
 	r.Waves = a.Waves
-	if r.Green == nil {
-		r.Green = &report.Green{}
-	}
+	r.Green = new(*cmp.Or(r.Green, &report.Green{})) // copies of the report share the old one
 	r.Green.Commit = a.Commit
 	r.Green.Base = a.Base
 	r.Green.Merges = a.Included
@@ -56,7 +55,7 @@ func reportPlan(a *Apply) (err error) {
 // warn adds a warning about the plan.
 func (a *Apply) warn(text string) { a.Report.Warnings = append(a.Report.Warnings, text) }
 
-// warnOfState is warn for something that happens to a state, and that no plan shows.
+// warnOfState warns of something that happens to a Terraform state, and that no plan shows.
 func (a *Apply) warnOfState(text string) {
 	a.warn(text)
 	a.Report.StateChanges = append(a.Report.StateChanges, text)

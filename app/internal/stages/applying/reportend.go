@@ -68,7 +68,7 @@ func withCancel(a *Apply, message string) string {
 	return strings.TrimSpace(a.Cancelled + ".\n\n" + strings.TrimPrefix(message, a.Cancelled))
 }
 
-// updateReport copies the current status of each member and gate into the report. It returns the message that
+// updateReport copies the current status of each root and gate into the report. It returns the message that
 // asks for the approval of waiting roots.
 func updateReport(a *Apply) string {
 	a.Report.Take(a.Passes())
@@ -118,14 +118,15 @@ func reportGroups(a *Apply) {
 	}
 }
 
-// cancel stops the members that have not started.
+// cancel stops the roots that have not started.
 func (a *Apply) cancel(reason string) {
 	a.Passes().Cancel(reason)
 	a.Waits = reason
 	a.Report.Cancelled = reason
 }
 
-// finishedNotices returns what later stories repeat of this run, as Changes.Notices. It is nil if no member has finished.
+// finishedNotices returns the warnings about the states of finished roots, which the ledger stores for later notes. It
+// is nil if no root has finished.
 func finishedNotices(a *Apply) map[string][]string {
 	finished := map[string]bool{}
 	for _, m := range a.Passes().Members() {

@@ -103,8 +103,8 @@ func roundMembers(p *Pass) (members []report.RoundMember) {
 	return members
 }
 
-// endRound sets the final status of an open round. Rows are matched by gate, because each gate
-// numbers its own rounds.
+// endRound sets the final status of an approved round. Rows are matched by gate, because each gate numbers its own
+// rounds.
 func endRound(a *Apply, g GatedPlan) {
 	state := &g.Pass.State
 	for i := range a.Rounds {
@@ -123,7 +123,8 @@ func endRound(a *Apply, g GatedPlan) {
 	}
 }
 
-// failedUnder reports whether a pass that relies on a gate has failed. A round's readers apply in a later pass than its other members.
+// failedUnder reports whether any pass that relies on a gate has failed. One round can approve several passes, because
+// readers apply after their upstream roots.
 func failedUnder(a *Apply, g Opened) bool {
 	return slices.ContainsFunc(a.Later, func(p *Pass) bool {
 		result, _ := p.State.Done()
@@ -202,7 +203,7 @@ func passOf(a *Apply, wave int) *Pass {
 	return nil
 }
 
-// waveStatus combines the statuses of a wave's members.
+// waveStatus combines the statuses of a wave's roots.
 func waveStatus(a *Apply, wave int) report.WaveStatus {
 	count := map[run.Status]int{}
 	var all, waits int

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// reportStops adds the causes to the report's members, and returns those that no approval ends.
+// reportStops adds to the report why each root is stopped. It returns sentences for the causes that an approval cannot
+// remove.
 func reportStops(a *Apply) string {
 	var sentences []string
 	for i, m := range a.Report.Members {
@@ -43,7 +44,7 @@ func reportStops(a *Apply) string {
 	return strings.Join(sentences, " ")
 }
 
-// reportCancelledSteps tells the steps that a pull request's cancel has interrupted from those that failed.
+// reportCancelledSteps marks the failed steps that a cancel interrupted, so that they are not shown as errors.
 func reportCancelledSteps(a *Apply, recorded map[string]record.Stop) {
 	for i, m := range a.Report.Members {
 		state := a.Passes().Member(m.Member)
@@ -61,10 +62,10 @@ func reportCancelledSteps(a *Apply, recorded map[string]record.Stop) {
 	}
 }
 
-// notStartedMessage is the message of a whole that a stop has ended.
+// notStartedMessage returns the message of an apply that started no root, because one of them is stopped.
 func notStartedMessage(a *Apply) string {
 	for _, stop := range a.Stops {
-		if stop.Cause.Lost() { // that step may have applied anything
+		if stop.Cause.Lost() { // an interrupted step may have changed something
 			return "The apply has not resumed."
 		}
 	}
@@ -74,7 +75,8 @@ func notStartedMessage(a *Apply) string {
 // NothingApplied is the message of an apply that could start no root.
 const NothingApplied = "Nothing was applied."
 
-// inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
+// inheritErrors copies the errors of failed roots from earlier runs. The ledger does not have them, because it stores
+// no log output.
 func inheritErrors(a *Apply, in ApplyInput) {
 	a.Errors = map[string]string{}
 	for _, earlier := range slices.Concat([]*Apply{cmp.Or(in.Earlier, &Apply{})}, in.overlap.Ended, in.overlap.Running) {
@@ -93,7 +95,8 @@ func errorOf(a *Apply, m report.Member) string {
 	return cmp.Or(m.Error, cmp.Or(a.Passes().Member(m.Member), &run.MemberState{}).Error) // a running apply has not filled in its report
 }
 
-// reportMayExist gives each member with an unended step the resources that the step was to create.
+// reportMayExist lists the resources that an interrupted step was to create. They may exist without being in the
+// state.
 func reportMayExist(a *Apply, snap *ledger.Snapshot) error {
 	facts := a.facts()
 	for i, m := range a.Report.Members {
@@ -108,8 +111,8 @@ func reportMayExist(a *Apply, snap *ledger.Snapshot) error {
 	return nil
 }
 
-// warnOfUnended tells of the unended steps that do not stop their members. Those that do keep their MayExist,
-// and get the advice of the run that lost them.
+// warnOfUnended warns of each interrupted step whose root applies again anyway. A root that stays stopped gets the
+// advice from the earlier run instead.
 func warnOfUnended(a *Apply, in ApplyInput) {
 	facts := a.facts()
 	for i, m := range a.Report.Members {

@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Resumption decides what a person's request resumes of a target's apply. running are the environment's applies.
+// Resumption decides which roots a user's request to apply starts again. running are the environment's current
+// applies.
 func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Resumption, error) {
 	t.records.Holds.Stopped = stoppedNow(t.records, running)
 	scope, err := ScopeOf(t.snap, t)
@@ -18,7 +19,8 @@ func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Re
 	return t.records.Resume(scope.Range, t.Policy.Env.ByRoot, ask), nil
 }
 
-// EndHolds ends the holds after a cancel, a failure or a lost step, because a person has asked for an apply.
+// EndHolds lets roots start again after a cancel, a failure or an interrupted step, because a user has asked for an
+// apply.
 func EndHolds(ctx context.Context, site *repository.Site, member, env string, scope rootstate.Scope) error {
 	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(member), env, func(e *rootstate.Env) {
 		e.Retry(scope)
@@ -26,7 +28,8 @@ func EndHolds(ctx context.Context, site *repository.Site, member, env string, sc
 	})
 }
 
-// MarkRequested makes the apply of a target due until a job runs it. That job ends no holds itself.
+// MarkRequested makes the next CI job apply a target, although nothing else has changed. That job does not retry
+// failed roots by itself.
 func MarkRequested(ctx context.Context, client *repository.Client, t Target) error {
 	defer repository.SetSnapshot(client, nil)
 	return storeMark(ctx, ApplyInput{Site: client, Env: t.Policy.Env.Name, Member: t.member}, new(rootstate.RequestMark(t.Commit)))

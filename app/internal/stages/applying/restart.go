@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// Resume continues an apply after a crash. Steps with an unknown outcome are not repeated. If saved
-// plans are missing, it requests a fresh apply.
+// Resume continues an apply after a crash. A step with an unknown outcome is not repeated. If saved plans are missing,
+// it asks for a new apply.
 func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) (*Apply, error) {
 	var resumed *Apply
 	stored.transient = transient{}
@@ -40,7 +40,7 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) 
 func (rn *runner) reopen(ctx context.Context) error {
 	a := rn.apply
 	missing := plansMissing(a)
-	// Only a backup brings a database that is not shared to another machine.
+	// A database that replicas do not share can reach another machine only as a backup, which may be outdated.
 	shared, tells := rn.in.Journal.(interface{ Shared() bool })
 	a.fromBackup = !tells || !shared.Shared()
 	if err := rn.checkOut(ctx, "tree-"+rn.NewID()); err != nil {
@@ -82,7 +82,7 @@ func plansMissing(a *Apply) bool {
 	return false
 }
 
-// haltIfLocked halts the run if another run has since locked a pending member or one that it reads.
+// haltIfLocked halts the run if another run has since locked a pending root or one that it reads.
 func (rn *runner) haltIfLocked(ctx context.Context) error {
 	a := rn.apply
 	groups := rn.recovery()

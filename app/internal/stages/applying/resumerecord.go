@@ -17,9 +17,10 @@ func (a *Apply) ResumeRecord() resume.Record {
 	}
 	r := resume.Record{Digest: a.FanOut, Waves: waveRows(a), PrApply: of}
 	if a.Release != nil {
-		r.PrApply, r.Promote = nil, of
+		r.PrApply = nil
+		r.Promote = of
 	}
-	if of.Via == record.ViaRelease { // otherwise the release gate authorises it, and these are checked again
+	if of.Via == record.ViaRelease { // with a main gate, the components' gates are simply asked again
 		of.Gates = a.Release.Open
 	}
 	for _, m := range a.Merges {
@@ -38,8 +39,8 @@ func (a *Apply) ResumeRecord() resume.Record {
 	return r
 }
 
-// readsToRecord returns the reads to record: those a member applied with, or else those of its first plan
-// that was not a hole.
+// readsToRecord returns the upstream outputs that each root read: those that it applied with, or else those of its
+// first complete plan.
 func readsToRecord(a *Apply) map[string][]resume.Read {
 	out := recordedReads(a.Set)
 	for name, moved := range a.moved(nil) {

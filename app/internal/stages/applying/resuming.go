@@ -16,12 +16,12 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// tryResume resumes an unfinished apply under its original approvals, and reports whether it did. A
-// rejected record changes nothing; unused has the reason.
+// tryResume continues an unfinished apply under its original approvals, and reports whether it did. If the resume
+// record does not fit, nothing changes, and unused says why.
 func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, err error) {
 	a := rn.apply
 	r := rn.in.stopped()
-	if r == nil || r.Empty() || len(a.Ahead) > 0 { // a record does not know which approvals a member has used
+	if r == nil || r.Empty() || len(a.Ahead) > 0 { // once roots are at different commits, a record cannot tell which approvals they have used
 		return false, nil, nil
 	}
 	reason := r.Of(a.place())
@@ -53,8 +53,8 @@ func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, e
 	return false, []string{"the resume record is not used: " + reason + ". Everything is planned and checked again"}, nil
 }
 
-// needsRound returns a member that the record would apply but that needs a round, even if its reads
-// have changed back, or "".
+// needsRound returns why a resume record cannot be used, or "". A root whose inputs changed needs a new approval, even
+// if they have changed back.
 func needsRound(a *Apply, covered cover.Report) string {
 	if a.gated() || a.Release != nil { // they wait at their own gates
 		return ""
@@ -84,8 +84,8 @@ func (a *Apply) place() resume.Place {
 	return resume.Place{Env: a.Policy.Env.Name, Op: a.Op, Gate: a.Policy.Env.Gate, Head: a.Commit, Base: a.Base, FanOut: a.FanOut, Promote: a.Release != nil}
 }
 
-// followRecord loads a record's applied members and changed reads. The latter need a round even if
-// the record cannot be resumed.
+// followRecord loads from a resume record which roots have applied, and whose inputs have changed. The latter need a
+// new approval even if the record cannot be resumed.
 func followRecord(a *Apply, r *resume.Record) {
 	if r == nil || r.Of(a.place()) != "" {
 		return
@@ -111,8 +111,8 @@ func followRecord(a *Apply, r *resume.Record) {
 	}
 }
 
-// holdMoved adds reads that changed since an earlier apply. Gated waves are replanned anyway, and
-// have no rounds.
+// holdMoved notes that a root's inputs have changed since an earlier apply, so that it waits for a round. With gated
+// waves there are no rounds, because each wave is planned again.
 func holdMoved(a *Apply, member string, moved []run.InputRead) {
 	if _, known := a.Before.Held[member]; known || len(moved) == 0 || a.gated() {
 		return
@@ -123,7 +123,7 @@ func holdMoved(a *Apply, member string, moved []run.InputRead) {
 	a.Before.Held[member] = moved
 }
 
-// plannedWith returns a member with the reads stored in a record.
+// plannedWith returns a root with the reads stored in a record.
 func plannedWith(reads []resume.Read) *planning.PlannedMember {
 	m := &planning.PlannedMember{}
 	for _, r := range reads {
@@ -184,7 +184,7 @@ func (rn *runner) stillApproved(ctx context.Context, r resume.Record) (approved 
 	return resume.Approved{Stands: d.Open, Document: side}, d.ApprovedBy(), err
 }
 
-// resumeFrom starts applying a record's remaining members.
+// resumeFrom starts applying a record's remaining roots.
 func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover.Report, who []string) error {
 	a := rn.apply
 	for _, m := range a.Set.Members {

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// recallWaves finds the rows of the gated waves that earlier applies by root have finished. Their roots are not
-// planned again.
+// recallWaves finds the gated waves that earlier applies have finished, so that the report still shows them. Their
+// roots are not planned again.
 func (rn *runner) recallWaves(ctx context.Context) error {
 	a := rn.apply
 	if !a.gated() {
@@ -84,7 +84,8 @@ func partThatFinished(a *Apply, snap *ledger.Snapshot, components []string) (*re
 	return nil, nil
 }
 
-// rowOfPart describes a wave of which only the ledger knows. Its approvers are those of the whole partial apply.
+// rowOfPart describes a wave that an earlier apply finished, from its ledger record. That record has only the
+// approvers of the whole apply.
 func rowOfPart(a *Apply, wave int, components []string, part record.Apply) report.Wave {
 	row := report.Wave{
 		Wave: wave, Op: project.OpGreen(part.Commit, a.Member), Gate: a.Policy.Env.Gate, Components: components,
@@ -97,7 +98,7 @@ func rowOfPart(a *Apply, wave int, components []string, part record.Apply) repor
 	return underOwnGate(row, part.Gates)
 }
 
-// underOwnGate says that a wave's gate decided it, if that is among some passed ones.
+// underOwnGate marks a wave as approved at its own gate, if that gate is among the passed ones.
 func underOwnGate(row report.Wave, passed []record.Gate) report.Wave {
 	for _, g := range passed {
 		if g.Op == row.Op && g.Gate == row.Gate {

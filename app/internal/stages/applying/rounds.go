@@ -18,14 +18,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// holdForLater holds uncovered members and their dependents if they already waited at a round or wave,
-// according to the previous apply or the ledger. The other members can then proceed.
+// holdForLater holds the uncovered roots and their dependents if an earlier run left them waiting at a round or a
+// wave. It reports whether it did, and then the other roots can proceed.
 func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []cover.Verdict) (bool, error) {
 	a := rn.apply
 	names, held := make([]string, len(uncovered)), true
 	for i, v := range uncovered {
 		_, before := a.Before.Held[v.Member]
-		names[i], held = v.Member, held && before
+		names[i] = v.Member
+		held = held && before
 	}
 	rest := a.Set.WithDependents(run.Passes{s}, names)
 	switch {
@@ -55,8 +56,8 @@ func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []co
 	return true, nil
 }
 
-// roundAskedFor returns the newest round that waited with exactly the current plan of these members,
-// ignoring holes, or 0.
+// roundAskedFor returns the number of the newest round that asked to have exactly the current plan of these roots
+// approved, or 0. It ignores roots that cannot be planned yet.
 func roundAskedFor(a *Apply, snap *ledger.Snapshot, s run.State, members []string) (int, error) {
 	ready := lists.Without(members, a.Set.WithDependents(run.Passes{&s}, a.Set.Holes()))
 	if len(ready) == 0 {
@@ -69,7 +70,8 @@ func roundAskedFor(a *Apply, snap *ledger.Snapshot, s run.State, members []strin
 	return newestRound(a, snap, &d)
 }
 
-// newestRound returns the newest round that waited with a plan (any plan if nil), or 0.
+// newestRound returns the number of the newest round that has asked for the approval of a plan, or 0. A nil plan
+// matches any.
 func newestRound(a *Apply, snap *ledger.Snapshot, plan *digest.Digest) (int, error) {
 	names, err := gatesAsked(a, snap, plan)
 	newest := 0
@@ -91,7 +93,7 @@ func gatesAsked(a *Apply, snap *ledger.Snapshot, plan *digest.Digest) ([]string,
 	return names, err
 }
 
-// nextPass replans the held members with the current outputs. The covered ones form the next pass; if
+// nextPass replans the held roots with the current outputs. The covered ones form the next pass; if
 // there are none, the rest need a round's approval. It returns nil if nothing is held, the round waits
 // or an input still has no value.
 func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
@@ -150,7 +152,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	return ex.startRounds(ctx, passes, set)
 }
 
-// planHeld replans held members and returns those still held. If a failure removes part of a group, the
+// planHeld replans held roots and returns those still held. If a failure removes part of a group, the
 // rest is planned again, because a group's plan applies as a whole.
 func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*planning.PlanSet, []string, error) {
 	for {
@@ -167,7 +169,7 @@ func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []str
 	}
 }
 
-// failUnplanned fails the members that could not be replanned, and returns those still held.
+// failUnplanned fails the roots that could not be replanned, and returns those still held.
 func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) []string {
 	for _, name := range members {
 		if m := set.Members[name]; m.Error != "" {
@@ -177,7 +179,7 @@ func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) [
 	return slices.DeleteFunc(slices.Clone(members), func(name string) bool { return passes.Member(name).Status != run.Held })
 }
 
-// planAgain plans members of the selection that were held back.
+// planAgain plans roots of the selection that were held back.
 func (ex *execution) planAgain(ctx context.Context, members []string) (*planning.PlanSet, error) {
 	in := ex.session.Input()
 	in.Only = members
@@ -185,7 +187,7 @@ func (ex *execution) planAgain(ctx context.Context, members []string) (*planning
 	return planning.PlanMembers(ctx, ex.Stage, in)
 }
 
-// valueless names the outputs that held members read and that still have no value.
+// valueless names the outputs that held roots read and that still have no value.
 func valueless(p *planning.PlanSet, held []string) string {
 	var reads []string
 	for _, name := range held {
@@ -199,8 +201,8 @@ func valueless(p *planning.PlanSet, held []string) string {
 	return "an upstream output is missing or null after its apply: " + strings.Join(reads, ", ") + "; correct the output's name, or give it a value other than null"
 }
 
-// covered compares a replanned set with what the main pass applied under: the merges' approvals or the
-// green gate's. It also returns the gates that the result depends on.
+// covered compares roots that were planned again with the approvals of the main pass: those of the merges, or that at
+// the commit's gate. It also returns the gates that the result depends on.
 func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet) (cover.Report, []Opened, error) {
 	a := ex.apply
 	if a.byComponents() {

@@ -45,12 +45,12 @@ type runner struct {
 	in    ApplyInput
 	lease *lease.Lease
 
-	// From updateLedger. It may be nil.
+	// From updateLedger: what a CI job has seen, for the next one. It may be nil.
 	mark *record.Mark
 	// From findTarget.
 	target Target
 	apply  *Apply
-	// From plan. withdraw takes back the announcement of a retry.
+	// From plan. withdraw removes the notice on pull requests that a failed apply runs again.
 	session  *planning.Session
 	withdraw func()
 	// From readHistory: the ledger after the plan, and its approved plans, newest first.
@@ -70,7 +70,7 @@ func (rn *runner) do(ctx context.Context, steps ...func(context.Context) error) 
 	return nil
 }
 
-// discard drops an apply that was planned but could not be decided, because its report would read as a success.
+// discard drops an apply whose approvals could not be checked, because its report would read as a success.
 func (rn *runner) discard(cause error) error {
 	if rn.withdraw != nil {
 		rn.withdraw()
@@ -149,7 +149,7 @@ func (rn *runner) newAttempt(op string) (*Apply, error) {
 	return a, startReport(a)
 }
 
-// admit checks that an apply may run now, and gives it what earlier attempts have left on the ledger.
+// admit checks that an apply may run now, and reads what earlier attempts have left on the ledger.
 func (rn *runner) admit(ctx context.Context, a *Apply) error {
 	t := &rn.target
 	if err := a.strategy().checkInput(rn.in); err != nil {

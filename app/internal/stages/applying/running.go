@@ -10,12 +10,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// trackSteps records the steps that the apply may start on this machine.
+// trackSteps records on the ledger the steps that this machine may start, so that others know of them after a crash.
 func trackSteps(a *Apply, env *rootstate.Env) {
-	tracked, plans := stepsToKeep(a), a.facts().Plans
+	tracked := stepsToKeep(a)
+	plans := a.facts().Plans
 	for _, m := range a.Passes().Members() {
-		p, open := plans[m.Member], !m.Status.Final() || m.Status == run.Held
-		if a.machine.ID == "" || !open || !p.Runs && !p.Hole || a.Stops[m.Member].Cause != "" {
+		p := plans[m.Member]
+		open := !m.Status.Final() || m.Status == run.Held
+		mayRunCode := p.Runs || p.Hole
+		if a.machine.ID == "" || !open || !mayRunCode || a.Stops[m.Member].Cause != "" {
 			continue
 		}
 		step := record.Running{
@@ -33,7 +36,8 @@ func trackSteps(a *Apply, env *rootstate.Env) {
 // untrackSteps records that the apply runs no step on this machine.
 func untrackSteps(a *Apply, env *rootstate.Env) { env.Track(stepsToKeep(a)) }
 
-// stepsToKeep lists the members whose steps stay on the ledger although the apply does not run them.
+// stepsToKeep lists the steps that stay on the ledger after the apply stops running them, because their result is not
+// known.
 func stepsToKeep(a *Apply) rootstate.Tracked {
 	t := rootstate.Tracked{Token: a.Token, Machine: a.machine.ID}
 	for _, m := range a.Passes().Members() {
@@ -46,8 +50,8 @@ func stepsToKeep(a *Apply) rootstate.Tracked {
 	return t
 }
 
-// releaseLost notes whether a person has started the apply. If so, it releases the roots that stopped the
-// last apply of the commit. It is what `chant apply` does where nobody can comment.
+// releaseLost notes whether a user has started the apply by hand. If so, roots that wait after an interrupted step may
+// start again. Outside a server, this takes the place of the comment `chant apply`.
 func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now time.Time) error {
 	a.beside = in.overlap.tokens()
 	if in.Unattended || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
@@ -59,7 +63,7 @@ func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now ti
 		}
 	}
 	a.byHand = true
-	if in.Wave > 1 || len(t.records.Lost()) == 0 || !t.records.StoppedAt(t.Commit) { // a wave's job follows the last one's
+	if in.Wave > 1 || len(t.records.Lost()) == 0 || !t.records.StoppedAt(t.Commit) { // the job of a later wave starts automatically, so it is no request
 		return nil
 	}
 	scope := rootstate.Scope{Roots: t.records.Lost()}
@@ -67,5 +71,5 @@ func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now ti
 	return EndHolds(ctx, in.Site, in.Member, in.Env, scope)
 }
 
-// LostRoots returns the roots of a target that wait for a person to check a step whose end nobody saw.
+// LostRoots returns the roots that wait for a user to check what an interrupted step has done.
 func LostRoots(t Target) []string { return t.records.Lost() }

@@ -9,9 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// The ledger has the stops of a running apply only once it ends or hands over.
-
-// StopsSoFar returns the roots that a running apply has not started, and those that have failed in it or wait for a failed one.
+// StopsSoFar returns the roots that a running apply has stopped, including those that failed and their dependents. The
+// ledger has them only once the apply ends or hands over.
 func StopsSoFar(a *Apply) rootstate.Stops {
 	stops := rootstate.FailedSoFar(a.Passes().Members(), a.Upstream)
 	maps.Copy(stops, a.Stops)

@@ -10,11 +10,11 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// extraPlans is how often a member may be planned beyond once per member of the apply,
+// extraPlans is how often a root may be planned beyond once per root of the apply,
 // which is what the longest chain of readers needs.
 const extraPlans = 4
 
-// refuseEndless gives up on a held member whose inputs never stop changing.
+// refuseEndless gives up on a held root whose inputs never stop changing.
 func refuseEndless(a *Apply, held []string) error {
 	for _, member := range held {
 		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
@@ -24,8 +24,8 @@ func refuseEndless(a *Apply, held []string) error {
 	return nil
 }
 
-// holdStaleReaders checks every reader once all members have ended. It holds the stale
-// ones and their dependents in a new pass, so that they are planned again for a round.
+// holdStaleReaders runs after every root has ended, and checks whether a remote state has changed since its readers
+// were planned. It holds those readers and their dependents in a new pass, to be planned and approved again.
 func (ex *execution) holdStaleReaders(ctx context.Context) error {
 	a := ex.apply
 	if !a.Passes().Complete() {

@@ -175,7 +175,7 @@ type transient struct {
 	lastReserved []string
 }
 
-// digest returns that of the main plan. A plan without members has none.
+// digest returns the digest of the main plan, or the zero value if it has no roots.
 func (a *Apply) digest() digest.Digest {
 	if len(a.Set.Members) == 0 {
 		return digest.Digest{}

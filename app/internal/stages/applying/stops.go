@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// stopMembers decides which members may not start. If the apply is a whole, a stop ends it.
+// stopMembers decides which roots may not start, and has the strategy act on that.
 func stopMembers(a *Apply, now time.Time) {
 	a.decided = a.facts().Decide(a.verdicts, now)
 	if !a.endedEarly {
@@ -19,7 +19,7 @@ func stopMembers(a *Apply, now time.Time) {
 	}
 }
 
-// holdStopped takes the stopped members out of the run.
+// holdStopped takes the stopped roots out of the run.
 func holdStopped(a *Apply) error {
 	for _, name := range a.State.Order {
 		if a.Stops[name].Cause != "" && a.State.Members[name].Status == run.Pending {
@@ -32,7 +32,7 @@ func holdStopped(a *Apply) error {
 	return nil
 }
 
-// failStopped fails the held members that have failed before or are cancelled, which blocks their dependents.
+// failStopped marks as failed the stopped roots that failed earlier or were cancelled, which blocks their dependents.
 func failStopped(a *Apply) {
 	facts := a.facts()
 	for _, name := range a.State.Order {

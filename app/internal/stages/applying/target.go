@@ -31,25 +31,25 @@ type Target struct {
 	member       string
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
-	// absent is set with the error that no commit is green yet, or only one that cannot be applied.
+	// absent accompanies an error which only means that there is no commit to apply yet.
 	absent bool
-	// predates is set with the error that the commit is older than its environment.
+	// predates accompanies the error that the commit does not declare the environment yet.
 	predates bool
 	// tried are the commits whose apply started since the last that finished.
 	tried []string
-	// ahead has the members that have applied a newer commit than base.
+	// ahead has the roots that have applied a newer commit than base.
 	ahead map[string]string
 	// snap is the ledger that records were read from.
 	snap *ledger.Snapshot
 	// earlier are the environments that apply first.
 	earlier []string
-	// records are the environment's, as they were when the target was found.
+	// records is what the ledger had about the environment when the target was found.
 	records rootstate.Env
 	// correction is set if the commit is applied again to correct drift.
 	correction *Correction
 }
 
-// Reaches reports whether a target's commit is a merge, or a later one.
+// Reaches reports whether a target's commit is the given merge or a newer commit.
 func Reaches(t Target, merge string) bool {
 	return t.Commit == merge || repository.Older(t.line, merge, t.Commit)
 }
@@ -60,7 +60,7 @@ func Predates(t Target) bool { return t.predates }
 // follows returns the token of the previous attempt, or "".
 func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
 
-// mainline returns that of the environment. snap may be nil.
+// mainline returns the reader of the environment's first-parent history. snap may be nil.
 func (in ApplyInput) mainline(snap *ledger.Snapshot) repository.Mainline {
 	return repository.MainlineOf(in.Site, snap, in.Env, in.Member)
 }
@@ -104,9 +104,10 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	return t, measure(ctx, st, in, &t, declaration)
 }
 
-// measure finds the base and the policy of a green commit.
+// measure finds the commit that a green commit is compared with, and the policy for its approvals.
 func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration) error {
-	t.Prefix, t.member = project.LedgerPrefix(in.Member), in.Member
+	t.Prefix = project.LedgerPrefix(in.Member)
+	t.member = in.Member
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return err
@@ -135,7 +136,9 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err != nil {
 		return err
 	}
-	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
+	t.ahead = env.Commits().Ahead
+	t.tried = env.Tried(t.Commit, line)
+	t.base = env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
 	t.absent = t.base == ""
 	if t.absent {
 		return repository.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
@@ -150,7 +153,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
 		return err
 	}
-	if rootstate.Unapproved(&env.States) != nil { // one approval is for every root
+	if rootstate.Unapproved(&env.States) != nil { // after a rewrite of the branch, one approval has to cover every root
 		t.Policy.Env.ByRoot = false
 	}
 	var declared bool
@@ -183,7 +186,7 @@ func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *
 	return "", nil
 }
 
-// bind reads the environment's rules from the branch's tip.
+// bind reads the environment's policy from the declaration at the branch's tip.
 func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration) error {
 	envs := tip.EnvsOf(in.Branch, defaultEnv)
 	i := slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == in.Env })
@@ -194,13 +197,15 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 	if env.WaveGate != "" && cmp.Or(in.WaveGate, env.WaveGate) != env.WaveGate {
 		return repository.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
 	}
-	env.Gate, env.WaveGate = cmp.Or(in.Gate, env.Gate), cmp.Or(in.WaveGate, env.WaveGate)
+	env.Gate = cmp.Or(in.Gate, env.Gate)
+	env.WaveGate = cmp.Or(in.WaveGate, env.WaveGate)
 	t.Policy = guards.Under(guards.PolicyOf(tip, env), repository.Enforced(in.Site, env.Name))
 	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
 	return nil
 }
 
-// holdRules reads the earlier rules whose change nobody has approved.
+// holdRules adds the earlier approval rules to the policy if nobody has approved their change, so that a merge cannot
+// loosen its own rules.
 func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
 	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
 	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
@@ -217,7 +222,7 @@ func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snap
 	return t.hold(in, tip, held...)
 }
 
-// hold adds the rules of earlier declarations.
+// hold makes the policy at least as strict as some earlier declarations.
 func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.Declaration) error {
 	t.Policy = guards.Beside(t.Policy, held...)
 	for _, d := range append([]*project.Declaration{tip}, held...) {
@@ -279,7 +284,8 @@ func MergesOf(snap *ledger.Snapshot, t Target) ([]record.Merge, error) {
 	return records, err
 }
 
-// ScopeOf returns what the gates of a target are about, as far as the ledger tells without a plan.
+// ScopeOf returns the environment, merges and review rule by which a target's approvals are judged, without planning
+// it.
 func ScopeOf(snap *ledger.Snapshot, t Target) (applygates.Scope, error) {
 	s := applygates.Scope{Member: t.member, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
 	s.Range = rootstate.Range{Commits: Range(t), Ahead: t.ahead, Upstream: map[string][]string{}}

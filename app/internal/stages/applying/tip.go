@@ -55,8 +55,8 @@ func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 	return err
 }
 
-// stricterSince compares the rules of a commit with those after some newer ones, which are newest first.
-// changedIn is the one that made them stricter, or "".
+// stricterSince compares the approval rules at a commit with those after some newer commits, which are newest first.
+// changedIn is the commit that made them stricter, or "".
 func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit string, newer []git.Commit) (s applygates.Stricter, changedIn string, err error) {
 	if len(newer) == 0 {
 		return s, "", nil
@@ -75,8 +75,8 @@ func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit 
 	return s, newer[i].SHA, err
 }
 
-// checkRules checks the unfinished members by the rules at the branch's tip. The apply that follows a
-// refusal has those rules, and asks for what they need.
+// checkRules checks the unfinished roots against the approval rules at the branch's tip. If they fail, the apply
+// stops, and the next one asks for what the new rules need.
 func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (rootstate.Check, error) {
 	a := ex.apply
 	members := ex.unfinished()
@@ -131,7 +131,7 @@ func withRulesOf(a *Apply, d *project.Declaration) *Apply {
 	return &both
 }
 
-// readNewer reads what the commits after each merge mean for it: they may undo it, or tighten its rules.
+// readNewer looks for newer commits that revert a merge, or that make its approval rules stricter.
 func (rn *runner) readNewer(ctx context.Context) error {
 	a := rn.apply
 	line := rn.target.line

@@ -13,7 +13,7 @@ import (
 )
 
 // explainUncovered adds to the verdicts, and to the report, why a pull request's approval
-// does not cover a member.
+// does not cover a root.
 func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) error {
 	a := rn.apply
 	if a.Correction != nil {
@@ -38,7 +38,8 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 	return nil
 }
 
-// moveOrRename continues the reason of a member whose state has moved or whose name has changed, or returns "".
+// moveOrRename returns a clause to append to the reason why a root is not covered, if its state has moved or it was
+// renamed. Otherwise it returns "".
 func moveOrRename(a *Apply, member string) string {
 	if a.Set.Members[member].Inherited {
 		return "; its state moves here from another environment, and only an approval after the merge covers that"
@@ -61,7 +62,7 @@ func isApprovedAs(a *Apply, name string) bool {
 	})
 }
 
-// hadApprovalAs reports whether the approval of one of the merges was compared with a member's plan under a name.
+// hadApprovalAs reports whether an included merge had a plan for a root with the given name.
 func hadApprovalAs(a *Apply, name string) bool {
 	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
 		_, uncovered := m.Uncovered[name]

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// unfinishedMembers returns the members that have to be planned even if their changes were reverted.
+// unfinishedMembers returns the roots that have to be planned even if their changes were reverted.
 func unfinishedMembers(a *Apply) (names []string) {
 	for name, stop := range a.Holds.Stopped {
 		if stop.Started != "" && a.Correction == nil {
@@ -28,7 +28,7 @@ func unfinishedMembers(a *Apply) (names []string) {
 	return names
 }
 
-// attempted reports whether an apply of this commit has started before, and did not finish.
+// attempted reports whether an earlier apply of this commit started and did not finish.
 func (a *Apply) attempted() bool { return a.Unfinished != nil && a.Unfinished.Commit == a.Commit }
 
 // earlierApprovers returns the approvers of what unfinished attempts applied.
@@ -39,7 +39,7 @@ func earlierApprovers(a *Apply) []string {
 	return slices.Clone(a.Unfinished.ApprovedBy)
 }
 
-// usedApprovers returns the approvers of the members that have started.
+// usedApprovers returns the approvers of the roots that have started.
 func usedApprovers(a *Apply) (names []string) {
 	for _, p := range a.AllPasses() {
 		for _, member := range p.State.Order {
@@ -52,9 +52,10 @@ func usedApprovers(a *Apply) (names []string) {
 	return names
 }
 
-// approversOf returns who approved a member, apart from the approvals of some merge commits.
+// approversOf returns who approved a root, apart from the approvals of some merge commits.
 func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []string) {
-	if names = lists.Union(names, p.ApprovedBy); p == &a.Pass && p.State.Via != record.ViaMerges {
+	names = lists.Union(names, p.ApprovedBy)
+	if p == &a.Pass && p.State.Via != record.ViaMerges {
 		names = lists.Union(names, a.Approval.ApprovedBy)
 	}
 	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {

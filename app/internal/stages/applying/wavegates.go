@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// gated reports whether each later wave is a gated pass. Such an apply has no rounds.
+// gated reports whether the environment has a gate before each wave after the first. Such an apply has no rounds.
 func (a *Apply) gated() bool { return a.Policy.Env.WaveGate != "" }
 
 // holdLaterWaves holds all waves after the first, to replan each when it is reached. Waves before
@@ -48,7 +48,7 @@ func askedForWave(a *Apply, snap *ledger.Snapshot, s *run.State) (bool, error) {
 	return slices.Contains(names, project.WaveGate(a.Policy.Env.WaveGate, wave)), err
 }
 
-// firstPending returns the first wave with changes and its members, or 0.
+// firstPending returns the first wave with changes and its roots, or 0.
 func firstPending(a *Apply, s *run.State) (wave int, members []string) {
 	nothing := a.Set.Nothing()
 	for _, name := range s.Order {
@@ -105,7 +105,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 	}
 }
 
-// firstHeld returns the first wave with held members, and those of them that do not wait at another
+// firstHeld returns the first wave with held roots, and those of them that do not wait at another
 // gate.
 func firstHeld(passes run.Passes, elsewhere []string) (wave int, members []string) {
 	for _, name := range lists.Without(passes.Held(), elsewhere) {
@@ -141,8 +141,8 @@ func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set 
 	return p, nil
 }
 
-// askAgain decides the green gate for all that remains, if an earlier run applied the first wave under
-// an approval that is no longer valid. Nothing else would unblock the later waves.
+// askAgain asks for a new approval of all that remains, if the approval under which an earlier run applied the first
+// wave is no longer valid. Nothing else would unblock the later waves.
 func (rn *runner) askAgain(ctx context.Context) (asked bool, err error) {
 	a := rn.apply
 	if !a.gated() || a.Release != nil {
@@ -158,15 +158,16 @@ func (rn *runner) askAgain(ctx context.Context) (asked bool, err error) {
 	}
 	for i, v := range covered.Members {
 		if v.Status == cover.Uncovered {
-			covered.Members[i].Code, covered.Members[i].Reason = cover.CodeInvalid, reason
+			covered.Members[i].Code = cover.CodeInvalid
+			covered.Members[i].Reason = reason
 		}
 	}
 	a.setCover(covered)
 	return true, rn.decideGate(ctx, covered)
 }
 
-// mainGates are the green gates that the main pass applied under, in this apply or
-// before.
+// mainGates returns the approval at the commit's own gate that the main pass relies on, from this apply or an earlier
+// one.
 func (a *Apply) mainGates() []Opened {
 	if len(a.Opened) > 0 {
 		return a.Opened

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// waveRecord refuses a wave without a record of the earlier waves.
+// waveRecord refuses to apply a later wave without the resume record of the waves before it.
 func (in ApplyInput) waveRecord() error {
 	if in.Wave > 1 && in.Resume == nil {
 		return repository.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
@@ -80,7 +80,7 @@ func wavesBefore(a *Apply, r resume.Record) (waits int, err error) {
 	return 0, nil
 }
 
-// followWaves loads a record's waves and the first wave's authorisation.
+// followWaves loads from a resume record the earlier waves, and the approvals under which the first one applied.
 func followWaves(a *Apply, r resume.Record) {
 	a.Before.Waves = r.Waves
 	if r.Apply().Via == record.ViaGate {
@@ -97,7 +97,7 @@ func followWaves(a *Apply, r resume.Record) {
 	}
 }
 
-// finishEarlierWaves marks the earlier waves as finished. Their unapplied members block their dependents.
+// finishEarlierWaves marks the earlier waves as finished. Their unapplied roots block their dependents.
 func finishEarlierWaves(a *Apply, r resume.Record) error {
 	for _, m := range a.Set.Members {
 		m.Done = slices.Contains(r.Completed, m.Component)
@@ -125,7 +125,7 @@ func finishEarlierWaves(a *Apply, r resume.Record) error {
 	return nil
 }
 
-// atGateBefore reports whether a member stopped at a component gate in an earlier wave.
+// atGateBefore reports whether a root stopped at a component gate in an earlier wave.
 func atGateBefore(a *Apply, r resume.Record, member string) bool {
 	m := a.Set.Members[member]
 	return m.Error == "" && !slices.Contains(r.Failed, m.Component) && len(gatesBefore(a, member)) > 0

@@ -20,9 +20,9 @@ func (asWhole) checkInput(in ApplyInput) error { return in.waveRecord() }
 
 func (asWhole) afterPlan(a *Apply) {
 	switch {
-	case len(a.Open) > 0: // also for a wave
+	case len(a.Open) > 0: // another run's lock stops even the job of a later wave
 		a.endAs(report.PlanFailed, a.Set.LockMessage())
-	case a.OnlyWave > 1: // fails only the readers of a failed plan
+	case a.OnlyWave > 1: // in the job of a later wave, a failed plan fails only its dependents
 	case planning.PlanStatus(a.Set) == report.PlanFailed:
 		endAsUnplanned(a)
 	}

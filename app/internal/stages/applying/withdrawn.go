@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// findReverted finds the members with a change that is undone on a branch. A person chooses the commit
-// of a release, so there only the reverts since its start count.
+// findReverted finds the roots whose change a newer commit reverts. A user chooses the commit of a release, so there
+// only reverts since its start count.
 func findReverted(ctx context.Context, a *Apply, session *planning.Session, line []git.Commit) (err error) {
 	if a.Correction != nil || a.revertedAt == line[0].SHA {
 		return nil

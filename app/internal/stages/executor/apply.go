@@ -23,11 +23,11 @@ type savedPlan struct {
 
 	apply   func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error)
 	recover func(ctx context.Context) (ends map[string]stepEnd, found bool, err error)
-	// done ends its credentials. It is set even if loading fails.
+	// done releases its credentials. It is set even if loading fails.
 	done func()
 }
 
-// sessionFor returns the session whose tokens name a unit's plan and approvers.
+// sessionFor returns a session whose OIDC tokens name the unit's plan and its approvers.
 func (ex *Executor) sessionFor(unit ...string) *planning.Session {
 	if ex.Approvers == nil {
 		return ex.Session
@@ -122,12 +122,11 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 			return nil, err
 		}
 	}
-	for _, name := range unit {
-		if ex.Admit == nil {
-			break
-		}
-		if err := ex.Admit(ctx, ex.Tasks[name]); err != nil {
-			return nil, err
+	if ex.Admit != nil {
+		for _, name := range unit {
+			if err := ex.Admit(ctx, ex.Tasks[name]); err != nil {
+				return nil, err
+			}
 		}
 	}
 	var ends map[string]stepEnd
@@ -142,9 +141,12 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 func (ex *Executor) applySaved(ctx context.Context, unit []string) (map[string]stepEnd, error) {
 	plan, err := ex.load(ctx, unit)
 	defer plan.done()
-	if _, forUser := errors.AsType[*engine.Told](err); err != nil && ex.Rounds && (!forUser || ctx.Err() != nil) {
-		return nil, notStartedError{err}
-	} else if err != nil {
+	if err != nil {
+		_, forUser := errors.AsType[*engine.Told](err)
+		mayBeTemporary := !forUser || ctx.Err() != nil
+		if ex.Rounds && mayBeTemporary {
+			return nil, notStartedError{err}
+		}
 		return nil, err
 	}
 	ex.Session.Progress("applying " + plan.title)
@@ -156,7 +158,7 @@ func (ex *Executor) applySaved(ctx context.Context, unit []string) (map[string]s
 		return nil, lost
 	}
 	if !slices.ContainsFunc(unit, func(name string) bool { return ends[name].Unknown }) {
-		ex.Session.RemoveWorktree(plan.name) // else its process may still be running
+		ex.Session.RemoveWorktree(plan.name) // after an unknown outcome, a process may still be using it
 	}
 	if err != nil {
 		return nil, cmp.Or(interrupted, err)

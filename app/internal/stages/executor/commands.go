@@ -41,7 +41,7 @@ func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcom
 	ctx = context.WithoutCancel(ctx) // a stopping server waits for the whole step
 	ex.Session.Progress("running " + name)
 	stepCtx, log := runctl.Begin(ctx, runctl.Apply, name)
-	defer func() { _ = log.End() }() // a command that it stopped has said so
+	defer func() { _ = log.End() }() // a cancelled or timed-out command already reports that in its own error
 	for _, step := range commands {
 		refused := Interrupted(ctx)
 		err := ex.sessionFor(t.Member()).RunCommand(stepCtx, ex.Outputs, t.Ref, step, func() error {

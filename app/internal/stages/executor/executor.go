@@ -50,14 +50,15 @@ type Executor struct {
 	Save func(ctx context.Context) error
 	// GatesOpen checks the gates in front of a step before it is planned. A closed gate holds the step.
 	GatesOpen func(ctx context.Context, step stepref.Ref) (bool, error)
-	// Admit sees a plan with changes that the guard has allowed. An error fails the step. It may be nil.
+	// Admit is an extra check of each plan with changes, just before it is applied. An error fails the step. It may be nil.
 	Admit func(ctx context.Context, t *Task) error
 	// Approvers returns the people under whose approval some members apply. It may be nil.
 	Approvers func(members []string) []string
-	// Rounds says that the caller plans held steps again and retries after an error. Without
-	// it, a step whose inputs changed or cannot be read fails.
+	// Rounds is set if the caller plans held steps again, and retries after an error. Otherwise a step fails
+	// if its inputs have changed or cannot be read.
 	Rounds bool
-	// Uncovered gets the plans that hold their steps for a round. If it is nil, such a step fails.
+	// Uncovered collects the plans that a driver made again and that need a new approval. Their steps are
+	// held. If it is nil, they fail instead.
 	Uncovered map[string]*planning.Uncovered
 	// Memo and Token let another process recover an interrupted group.
 	Memo  recovery.Memo
@@ -79,13 +80,14 @@ func TasksOf(s *planning.Session, set *planning.PlanSet) map[string]*Task {
 // Interrupted returns why no more steps may start: a cancel request or a shutdown.
 func Interrupted(ctx context.Context) error { return cmp.Or(runctl.Cancelled(ctx), ctx.Err()) }
 
-// runUnit takes one step, or the steps of one group, from pending to its end.
+// runUnit runs one unit from start to end. A unit is a single step, or the steps of a group that applies together.
 func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	if err := Interrupted(ctx); err != nil {
 		return err
 	}
 	held, problem := ex.hold(ctx, unit)
-	if held || problem != nil && ex.Rounds {
+	retriedByCaller := problem != nil && ex.Rounds
+	if held || retriedByCaller {
 		return problem
 	}
 	if err := ex.Lease.Live(); err != nil {
@@ -124,7 +126,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	return ex.finish(ctx, unit, ends)
 }
 
-// takeBack makes a step that changed nothing pending again, or holds it if its gate has closed.
+// takeBack returns a step that changed nothing to pending, or holds it if its gate has closed.
 func (ex *Executor) takeBack(ctx context.Context, name string, cause error) error {
 	if errors.Is(cause, errGateClosed) {
 		return ex.update(ctx, func() error { return errors.Join(ex.State.NotStarted(name), ex.State.HoldBack(name, nil)) })
@@ -168,7 +170,8 @@ func (ex *Executor) gatesOpen(ctx context.Context, name string) (bool, error) {
 	return ex.GatesOpen(ctx, ex.Tasks[name].Ref)
 }
 
-// holdAtGate starts a step that is itself the gate, so that events show where the run waits.
+// holdAtGate holds a step behind a closed gate. If the step is the gate itself, it is first marked as started, so that
+// the run's events show where it waits.
 func (ex *Executor) holdAtGate(name string) error {
 	if !ex.Tasks[name].IsGate() {
 		return ex.State.Hold(name, nil)
@@ -188,7 +191,8 @@ func (ex *Executor) changedInputs(ctx context.Context, t *Task) (moved []run.Inp
 	return ex.Session.StaleStates(ctx, t.Ref, t.Set)
 }
 
-// InputChanged is the failure of a step whose plan read an old value, in a run without rounds.
+// InputChanged returns the error of a step whose plan read an output that has since changed, in a run that cannot plan
+// it again.
 func InputChanged(member string, read run.InputRead) error {
 	return repository.Refusef("output %s of %s has changed since %s was planned; run this again", read.Output, read.From, member)
 }
@@ -202,7 +206,8 @@ func GatesBefore(step stepref.Ref) []stepref.Ref {
 func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]stepEnd) error {
 	return ex.update(ctx, func() (err error) {
 		for _, name := range unit {
-			t, end := ex.Tasks[name], ends[name]
+			t := ex.Tasks[name]
+			end := ends[name]
 			if !end.NoChanges || end.outputs != nil {
 				ex.Outputs.Applied(t.Ref, end.outputs)
 			}
@@ -223,7 +228,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 	})
 }
 
-// advance is update for a pending step, which another step may have halted meanwhile.
+// advance is like update, but changes nothing if another step has halted the run meanwhile.
 func (ex *Executor) advance(ctx context.Context, change func() error) error {
 	return ex.update(ctx, func() error {
 		if ex.State.Halted != "" {

@@ -33,7 +33,7 @@ var (
 // notStartedError is a failure before the driver changed anything. The step may start again.
 type notStartedError struct{ error }
 
-// ask applies the guard to a unit, which is empty before a batch.
+// ask calls the guard for a unit, or with no unit before a batch of steps, and turns its refusal into an error.
 func (ex *Executor) ask(ctx context.Context, unit []string) error {
 	ex.mu.Lock()
 	defer ex.mu.Unlock()
@@ -62,8 +62,8 @@ func (ex *Executor) ask(ctx context.Context, unit []string) error {
 	return nil
 }
 
-// ready is called by a driver just before it applies, which may be after a long wait for a worker. Only a
-// run with rounds starts a step again that the guard could not check.
+// ready is the last check before a driver applies, which may be after a long wait for a worker. If the check itself
+// fails, the step is tried again only in a run with Rounds.
 func (ex *Executor) ready(ctx context.Context, unit []string) error {
 	if err := ex.Lease.Live(); err != nil {
 		return notStartedError{err}

@@ -38,9 +38,10 @@ func (e stepEnd) describe(t *Task) string {
 	}
 }
 
-// sameEnd is the end of a unit that no driver reported on.
+// sameEnd gives every step of a unit the same outcome, for when no driver has reported one.
 func sameEnd(unit []string, o run.Outcome) map[string]stepEnd {
-	end, ends := stepEnd{Outcome: o, status: report.OutcomeFailed}, map[string]stepEnd{}
+	end := stepEnd{Outcome: o, status: report.OutcomeFailed}
+	ends := map[string]stepEnd{}
 	if o.NoChanges {
 		end.status = report.OutcomeNoChanges
 	}
@@ -53,7 +54,7 @@ func sameEnd(unit []string, o run.Outcome) map[string]stepEnd {
 	return ends
 }
 
-// markCancelled marks the steps that have failed, if what stopped them is a cancel.
+// markCancelled marks the failed steps as cancelled if stopped is the error of a cancel.
 func markCancelled(ends map[string]stepEnd, stopped error) {
 	for name, end := range ends {
 		end.cancelled = end.Error != "" && errors.Is(stopped, runctl.ErrCancelled)
@@ -79,7 +80,7 @@ func (ex *Executor) message(ctx context.Context, text string, fault error) strin
 	if fault == nil {
 		return text
 	}
-	if _, advice := report.SplitAdvice(text); len(advice) > 0 { // the fault is no part of the last line
+	if _, advice := report.SplitAdvice(text); len(advice) > 0 { // keep the fault out of the last line of advice
 		return text + "\n" + ex.Session.Words(ctx, fault)
 	}
 	return text + ": " + ex.Session.Words(ctx, fault)

@@ -25,35 +25,43 @@ func (ex *Executor) Run(ctx context.Context, guard Guard) error {
 	return nil
 }
 
-// runBatch runs the units that are ready. In an independent state it adds those that become ready while
-// others are running, so that a slow step delays only its dependents.
+// runBatch runs the units that are ready. If roots advance independently, it also starts those that become ready
+// meanwhile, so that a slow step delays only its dependents.
 func (ex *Executor) runBatch(ctx context.Context) (first error) {
-	taken, ended := map[string]bool{}, make(chan error)
-	queue, running, limit := ex.readyUnits(taken), 0, ex.Session.Parallel()
+	taken := map[string]bool{}
+	ended := make(chan error)
+	queue := ex.readyUnits(taken)
+	limit := ex.Session.Parallel()
+	running := 0
 	for len(queue)+running > 0 {
-		for ; len(queue) > 0 && (limit == 0 || running < limit); queue, running = queue[1:], running+1 {
-			go func(unit []string) {
+		for len(queue) > 0 && (limit == 0 || running < limit) {
+			unit := queue[0]
+			queue = queue[1:]
+			running++
+			go func() {
 				_, err := parallel.Catch(func() (struct{}, error) { return struct{}{}, ex.runUnit(ctx, unit) })
 				ended <- err
-			}(queue[0])
+			}()
 		}
 		if err := <-ended; !errors.Is(err, errHalted) {
 			first = cmp.Or(first, err)
 		}
-		if running--; first == nil && ex.State.Independent && len(queue)+running > 0 {
+		running--
+		if first == nil && ex.State.Independent && len(queue)+running > 0 {
 			queue = append(queue, ex.readyUnits(taken)...)
 		}
 	}
 	return first
 }
 
-// readyUnits returns the steps and groups that may start and are not taken, and marks them. taken may be nil.
+// readyUnits returns the steps and groups that may start and are not in taken, and adds them to it. taken may be nil.
 func (ex *Executor) readyUnits(taken map[string]bool) (units [][]string) {
 	ex.mu.Lock()
 	defer ex.mu.Unlock()
 	for _, name := range ex.State.Next() {
 		if unit := ex.State.Group(name); unit[0] == name && !taken[name] {
-			if units = append(units, unit); taken != nil {
+			units = append(units, unit)
+			if taken != nil {
 				taken[name] = true
 			}
 		}

@@ -2,8 +2,6 @@ package recording
 
 import (
 	"context"
-
-	"github.com/chant-bot/chant/app/internal/host/runctl"
 )
 
 // HeldError means that recording has stopped at an approved change to the approval settings, because a comment or
@@ -17,11 +15,10 @@ type HeldError struct {
 func (h *HeldError) Error() string { return h.Why }
 
 func (r *recording) readHold(ctx context.Context) error {
-	held := runctl.From(ctx).Held
-	if held == nil || !r.merged {
+	if r.in.Held == nil || !r.merged {
 		return nil
 	}
-	why, err := held(ctx, []int{r.change.Number})
+	why, err := r.in.Held(ctx, []int{r.change.Number})
 	if why != "" {
 		r.hold = &HeldError{Pull: r.change.Number, Why: why}
 	}

@@ -26,6 +26,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -86,6 +87,8 @@ type RecordInput struct {
 	Since string
 	// ServerOnly skips the environments that run in CI.
 	ServerOnly bool
+	// Held is asked about each merged pull request. It may be nil.
+	Held runctl.Held
 	// LastTry makes the record of a planner failure final even if it may be temporary. See Unplanned.
 	LastTry  bool
 	Progress func(line string) // nil for none

@@ -54,8 +54,8 @@ func SignFlags(a *applying.Apply, p guards.Policy) string {
 	return ""
 }
 
-// Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
-// review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
+// Ask returns who may approve at the gate where an apply waits. The review rule excludes authors, and requires a
+// review at a round or a wave. p is the branch's current policy; the apply's own may be stricter.
 func Ask(a *applying.Apply, p guards.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Unenforced: p.Refuse, SignFlags: SignFlags(a, p), DeclaredIn: p.Env.DeclaredIn}
 	ask.Central = p.Env.Central
@@ -100,7 +100,7 @@ func AuthorsAt(a *applying.Apply, g applying.GatedPlan) []string {
 	return rule.Authors
 }
 
-// shownScope has the approvals of merges as the apply found them.
+// shownScope returns the apply's scope, with the approvals of merges as they were when it ran.
 func shownScope(a *applying.Apply) applygates.Scope {
 	scope := a.Scope()
 	scope.Approved = func(m record.Merge) bool { return applygates.FoundApproved(a.Report, m) }

@@ -9,12 +9,12 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// OfferAt returns the offer at one of an apply's gates, which must have its plan.
+// OfferAt returns the approve line of one of an apply's gates, with the plan to show beside it. g must have its Plan.
 func OfferAt(a *applying.Apply, g applying.GatedPlan) note.Offer {
 	return note.NewOffer(applying.LineAt(a, g), AskedAt(a, g))
 }
 
-// AskedAt returns the plan at one of an apply's gates, with the merges that its highlights are from.
+// AskedAt returns the plan at one of an apply's gates, with the merges that caused its notable changes.
 func AskedAt(a *applying.Apply, g applying.GatedPlan) note.Asked {
 	asked := note.Asked{Gate: g.Name, Document: g.Plan.Document, RunsCode: g.Plan.RunsCode(), Details: g.Plan.Details()}
 	if a.Correction != nil || asked.Document == nil { // a correction is from no merge

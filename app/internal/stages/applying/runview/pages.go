@@ -20,7 +20,7 @@ func HotfixGate(a *applying.Apply, name string) (_ applying.GatedPlan, found boo
 	return applying.GatedPlan{}, false
 }
 
-// ApproversByRoot returns who approved the plans that cover each member. It is never nil.
+// ApproversByRoot returns who approved the plans that cover each root. It is never nil.
 func ApproversByRoot(a *applying.Apply) map[string][]string {
 	all := map[string][]string{}
 	for _, p := range a.AllPasses() {

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Shut is a closed gate of a release, with its plans. They are nil if it binds a declaration.
+// Shut is a closed gate of a release. Set is nil if the gate approves a declaration and not a plan.
 type Shut struct {
 	guards.GateAnswer
 
@@ -88,11 +88,12 @@ func componentResult(a *applying.Apply, name string) (result executor.ComponentR
 		result.Add(m, 0, "")
 		waits = append(waits, readsOf(m)...)
 	}
-	result.OK, result.Waits = result.Status == fanout.OK, strings.Join(waits, "; ")
+	result.OK = result.Status == fanout.OK
+	result.Waits = strings.Join(waits, "; ")
 	return result, true
 }
 
-// readsOf describes the reads that hold a member back.
+// readsOf describes the reads that hold a root back.
 func readsOf(m *run.MemberState) []string {
 	var out []string
 	for _, r := range m.Reads {

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// ToldRange is [applying.RangeOf] for notes and comments. A root has also applied what it applied in an environment that is gone,
-// so the move of its state is no part of those merges.
+// ToldRange is [applying.RangeOf] for notes and comments. If a root's state moved here from a removed environment, the
+// merges that it applied there count as applied, so that the move is not attributed to them.
 func ToldRange(a *applying.Apply) rootstate.Range {
 	r := applying.RangeOf(a)
 	if a.Set == nil {
@@ -29,7 +29,7 @@ func ToldRange(a *applying.Apply) rootstate.Range {
 	return r
 }
 
-// StoryRun returns what a merge's story needs to know of an apply.
+// StoryRun returns what package story needs to describe an apply on one pull request.
 func StoryRun(a *applying.Apply, running bool) story.Run {
 	told := story.Run{Range: ToldRange(a), Report: Total(a), Stops: a.Stops, ByRoot: a.ByRoot(), Running: running}
 	if running && applying.Admits(a) {
@@ -66,7 +66,7 @@ func Untouched(a *applying.Apply, commit string) bool {
 	return m != nil && m.Status == string(report.Nothing)
 }
 
-// AsTold returns a copy of an apply, for display, that has a story's report and only the gates of roots that it offers.
+// AsTold returns a copy of an apply, for display, that is limited to what concerns one pull request.
 func AsTold(a *applying.Apply, s story.Story) *applying.Apply {
 	told := a.ShownWith(s.Report)
 	told.Gates = told.Gates.Without(func(g applying.AskedGate) bool {
@@ -84,15 +84,15 @@ func AsTold(a *applying.Apply, s story.Story) *applying.Apply {
 	return told
 }
 
-// AppliedEarlier reports whether earlier applies by root left nothing of a merge for this one.
+// AppliedEarlier reports whether earlier applies had already applied a merge to all its roots.
 func AppliedEarlier(a *applying.Apply, commit string) bool {
 	r := applying.RangeOf(a)
 	reached := slices.ContainsFunc(a.Members, func(member string) bool { return r.HasApplied(member, commit) })
 	return reached && !slices.Contains(r.Carried(a.Members...), commit)
 }
 
-// Pulls returns the pull requests that an apply's result is about, and apart from them those that it
-// has applied in full although other roots are stopped.
+// Pulls returns the pull requests that an apply's result concerns. applied are those that it has applied in full,
+// although other roots are stopped.
 func Pulls(a *applying.Apply) (pulls, applied []int) {
 	for _, m := range a.Included {
 		switch {

@@ -12,10 +12,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Total is the report for display, with what the runs of this commit applied.
-// A run that follows a round or a failure plans again, and finds that earlier work unchanged.
-// The change set no longer matches the digest, so a report that asks for an approval of its
-// own digest is returned as it is.
+// Total returns the report for display, with everything that the runs of this commit applied. A run after a round or a
+// failure plans again, so its own report lacks the earlier work. The combined changes no longer match the digest, so a
+// report that asks for an approval of its digest is returned unchanged.
 func Total(a *applying.Apply) report.Report {
 	r := a.Report
 	if r.Status != report.Applied && r.Status != report.Failed && r.Status != report.Waiting {
@@ -49,7 +48,7 @@ func withFinishedPlans(a *applying.Apply, r report.Report) report.Report {
 	return r
 }
 
-// finishedPlans returns what each member that has nothing left to apply has applied at this commit.
+// finishedPlans returns what each root that has nothing left to apply has applied at this commit.
 // omits reports changes with an unknown outcome that the later plans do not explain.
 func finishedPlans(a *applying.Apply) (plans []applying.AppliedPlan, omits bool) {
 	now := cmp.Or(a.Report.ChangeSet, &changeset.Document{})
@@ -116,8 +115,8 @@ func addPlan(r *report.Report, p applying.AppliedPlan) {
 	}
 }
 
-// Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
-// an earlier commit is counted only in the notes of its own pull requests.
+// Uncounted reports whether Total lacks changes that an earlier attempt made to the roots which this apply finished.
+// The changes of an attempt at an older commit appear only on that commit's pull requests.
 func Uncounted(a *applying.Apply) bool {
 	r := applying.RangeOf(a)
 	earlier := func(commit string) bool { return commit != "" && commit != a.Report.Head }
