@@ -4,7 +4,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -27,6 +29,30 @@ func sources(t *testing.T) (*token.FileSet, []*ast.File) {
 		files = append(files, file)
 	}
 	return positions, files
+}
+
+func TestNoTypeHasTooManyMethods(t *testing.T) {
+	t.Parallel()
+	const most = 80
+	positions, files := sources(t)
+	methods := map[string]int{}
+	for _, file := range files {
+		dir := filepath.Dir(positions.Position(file.Pos()).Filename)
+		if !isBelow(dir, "app") && !isBelow(dir, "engine") {
+			continue
+		}
+		for _, declaration := range file.Decls {
+			if method, ok := declaration.(*ast.FuncDecl); ok && method.Recv != nil {
+				receiver := strings.TrimPrefix(types.ExprString(method.Recv.List[0].Type), "*")
+				methods[dir+"."+receiver]++
+			}
+		}
+	}
+	for name, count := range methods {
+		if count > most {
+			t.Errorf("%s has %d methods: split it by job, to at most %d", name, count, most)
+		}
+	}
 }
 
 // A reader takes such a header for a mere condition, and misses the change that outlasts it.

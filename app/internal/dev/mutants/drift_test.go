@@ -11,7 +11,7 @@ func corrections() []mutant {
 		},
 		{
 			name: "drift: the green gate's approval counts", function: "rename",
-			old: "c.gate(p.Env.Gate),", new: "p.Env.Gate,", killers: "./cmd/chant", run: "TestScripts/drift$",
+			old: "c.gate(p.Env.Gate)", new: "p.Env.Gate", killers: "./cmd/chant", run: "TestScripts/drift$",
 		},
 	}
 }

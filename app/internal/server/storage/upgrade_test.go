@@ -165,34 +165,37 @@ func findsOpenPlan(t *testing.T, file string) {
 	testenv.ReadWhole(t, []byte(shown), plan.Shown)
 }
 
+type oldPass struct {
+	*applying.Pass
+	Asked      *applying.Opened `json:"asked"`
+	Component  string           `json:"component"`
+	Code       gate.Code        `json:"reasonCode"`
+	Closed     string           `json:"closed"`
+	Missing    []gate.Need      `json:"missing"`
+	Unenforced []string         `json:"unenforced"`
+}
+
+type oldApply struct {
+	*applying.Apply
+	Code           gate.Code   `json:"reasonCode"`
+	Closed         string      `json:"closed"`
+	Missing        []gate.Need `json:"missing"`
+	Later          []oldPass   `json:"later"`
+	ComponentGates []oldPass   `json:"componentGates"`
+	RootGates      []oldPass   `json:"rootGates"`
+}
+
 // withoutVersion puts an apply's gates back where the format without a version has them. That shows that the
 // conversion loses nothing.
-func withoutVersion(a *applying.Apply) any {
-	type pass struct {
-		*applying.Pass
-		Asked      *applying.Opened `json:"asked"`
-		Component  string           `json:"component"`
-		Code       gate.Code        `json:"reasonCode"`
-		Closed     string           `json:"closed"`
-		Missing    []gate.Need      `json:"missing"`
-		Unenforced []string         `json:"unenforced"`
-	}
+func withoutVersion(a *applying.Apply) oldApply {
 	main := a.Gates.Main()
-	old := struct {
-		*applying.Apply
-		Code           gate.Code   `json:"reasonCode"`
-		Closed         string      `json:"closed"`
-		Missing        []gate.Need `json:"missing"`
-		Later          []pass      `json:"later"`
-		ComponentGates []pass      `json:"componentGates"`
-		RootGates      []pass      `json:"rootGates"`
-	}{Apply: a, Code: main.Code, Closed: main.Reason, Missing: main.Missing}
+	old := oldApply{Apply: a, Code: main.Code, Closed: main.Reason, Missing: main.Missing}
 	for _, p := range a.Later {
-		old.Later = append(old.Later, pass{Pass: p})
+		old.Later = append(old.Later, oldPass{Pass: p})
 	}
 	for _, g := range a.Gates {
 		asked := &applying.Opened{Op: g.Op, Base: g.Base, Gate: g.Name, Digest: g.Digest}
-		p := pass{Asked: asked, Component: g.Component, Code: g.Code, Closed: g.Reason, Missing: g.Missing, Unenforced: g.Unenforced}
+		p := oldPass{Asked: asked, Component: g.Component, Code: g.Code, Closed: g.Reason, Missing: g.Missing, Unenforced: g.Unenforced}
 		if g.Part != nil {
 			p.Pass = &applying.Pass{Set: g.Part.Set, ApprovedBy: g.Approval.By}
 			if g.State == applygates.Open {
