@@ -24,7 +24,7 @@ type GateAnswer struct {
 	Sources    string        `json:"sources,omitempty"` // hash of the plan's sources and evidence
 	Approved   bool          `json:"approved"`
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
-	// Other is another digest that is approved at the gate.
+	// Other is the digest of a different plan that has an approval at this gate.
 	Other     string    `json:"otherApproved,omitempty"`
 	Reason    string    `json:"reason,omitempty"`
 	Code      gate.Code `json:"reasonCode,omitempty"` // why the gate is closed
@@ -46,8 +46,8 @@ func WithPlan(a GateAnswer, plan cover.Side) GateAnswer {
 	return a
 }
 
-// Offer returns the `chant approve` command for a closed gate, with the highlights of its plan. from is the directory
-// that has the plan, or "".
+// Offer returns the `chant approve` command for a closed gate, with the highlights of its plan. from is the directory that
+// has the plan's files, or "".
 func Offer(a GateAnswer, from string) note.Offer {
 	line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources, Env: a.Env, Member: a.Member, From: from, Sign: a.SignFlags != ""}
 	return note.NewOffer(line, AskedOf(*cmp.Or(a.plan, &cover.Side{})))

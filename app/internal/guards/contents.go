@@ -9,9 +9,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithContents returns p with the components, vars and other environments that a commit declares, so that a newer
-// commit's policy decides only who approves. If the commit lacks the environment, declared is false and p is unchanged.
-// An invalid declaration leaves p unchanged too, because its commit fails to plan.
+// WithContents returns p with the components, vars and list of environments that commit declares. Who may approve still
+// comes from p, which may be from a newer commit. p is unchanged if commit lacks the environment (declared is then false),
+// or has an invalid declaration, which planning reports.
 func WithContents(ctx context.Context, site *repository.Site, p Policy, commit string) (_ Policy, declared bool, err error) {
 	d, err := site.Declaration(ctx, commit)
 	if errors.Is(err, project.ErrNoDeclaration) {
@@ -32,7 +32,7 @@ func WithContents(ctx context.Context, site *repository.Site, p Policy, commit s
 	p.Env.Components = own.Components
 	p.Env.Vars = own.Vars
 	if i := slices.IndexFunc(p.Envs, named); i >= 0 {
-		// Policy.Rule reads these names.
+		// Keep the policy's gate names, because Policy.Rule looks up a gate's requirements by them.
 		own.Gate = p.Envs[i].Gate
 		own.WaveGate = p.Envs[i].WaveGate
 	}
@@ -46,6 +46,7 @@ func Declares(d *project.Declaration, p Policy) bool {
 	if !slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) {
 		return false
 	}
-	// The default environment has every component, so it cannot replace one of several.
+	// A declaration without environments has one implicit environment with every component. That cannot stand in for one
+	// of several declared environments.
 	return d.HasEnvs() || len(p.Envs) <= 1
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Shown is what an approver saw besides the document, by member. The ledger stores it under its hash,
-// so approvals survive the loss of the database.
+// Shown has the source hashes, executable code and evidence of each member of a plan: what an approval covers besides the
+// plan's document. The ledger stores it under its hash, so approvals survive the loss of the database.
 type Shown struct {
 	Sources  map[string]string              `json:"sources"`
 	Code     map[string]terraform.RunsCode  `json:"code"`
@@ -23,7 +23,7 @@ type Shown struct {
 	// SourcesV1 lets a stored plan be compared with an older approval. It is not written
 	// to the ledger.
 	SourcesV1 map[string]string `json:"sourcesV1,omitempty"`
-	// Origin is set for a pull request. The approval's line stores its commits.
+	// Origin is set for the plan of a pull request. Its head and base commits are copied into the approval record.
 	Origin *Origin `json:"origin,omitempty"`
 }
 
@@ -37,7 +37,7 @@ func (s Shown) Side(doc *changeset.Document) cover.Side {
 	return cover.Side{Doc: doc, Sources: s.Sources, SourcesV1: s.SourcesV1, Code: s.Code, Evidence: s.Evidence}
 }
 
-// Hash is what an approval carries beside the digest. It is "" without sources.
+// Hash returns the sources hash, which an approval stores beside the plan's digest. It is "" without sources.
 func (s Shown) Hash() string { return s.Side(nil).Hash() }
 
 // Bind returns the approval with the commits that the plan was made from.
@@ -106,7 +106,7 @@ type Origin struct {
 	Base string `json:"base"`
 	// Started is when planning began. The plan may not reflect an apply that ran after that.
 	Started time.Time `json:"started"`
-	// Engines has each member's planner version. Nothing marks the members with nothing to apply.
+	// Engines has each member's planner version. The Nothing map is true for members that have nothing to apply.
 	Engines map[string]string `json:"engines"`
 	Nothing map[string]bool   `json:"nothing"`
 	// Changed lists the members whose own inputs changed.

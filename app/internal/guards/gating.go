@@ -96,7 +96,7 @@ func Under(p Policy, rules []project.CentralRule) Policy {
 	return p
 }
 
-// Beside tightens a policy with the approval settings of earlier declarations.
+// Beside tightens a policy with the approval settings of older versions of the declaration.
 func Beside(p Policy, earlier ...*project.Declaration) Policy {
 	for _, d := range earlier {
 		p.Env, p.Identity = p.Env.Beside(p.Identity, d)
@@ -113,7 +113,7 @@ func GateQuery(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query
 	}
 }
 
-// GateLines reads the gate file of one op.
+// GateLines returns the records in one op's gate file on the ledger, such as approvals and revocations.
 func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) {
 	data, _, err := snap.Read(gate.Path(prefix, op))
 	if err != nil {
@@ -123,8 +123,8 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 	return lines, nil
 }
 
-// ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
-// who accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
+// ReadFacts completes f with the gate's ledger records and the forge's data about the people who approved. A nil who
+// accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
 func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.Lines, err = GateLines(snap, prefix, q.Op)
 	if err != nil {
@@ -133,7 +133,7 @@ func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate
 	return ReadPeople(ctx, snap, prefix, q, who, f, known...)
 }
 
-// ReadPeople is ReadFacts for the lines that f already has.
+// ReadPeople is like ReadFacts, but uses the gate records in f.Lines and does not read them from the ledger.
 func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.SignedWith = func(r gate.Record) string { return VerifySignature(r, project.MemberOfPrefix(prefix)) }
 	if who == nil {

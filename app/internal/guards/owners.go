@@ -15,9 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithNeeds fills in f.Owners with the owners and waivers that plans need. It does nothing if there is no owner rule,
-// policy or objection. known are plans that the ledger may lack. The gate is asked about f.Plan, or else about
-// known[0].
+// WithNeeds fills in f.Owners with the owner approvals and waivers that plans need. It does nothing if there is no owner
+// rule, policy or objection. known are plans that the ledger may lack. The plan to decide on is f.Plan, or else known[0].
 func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts, rules []project.Rule, known ...gate.Plan) gate.Facts {
 	if f.Plan != nil {
 		known = slices.Insert(known, 0, *f.Plan)
@@ -51,8 +50,8 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 	return f
 }
 
-// HaveObjections reports whether any of the lines is a waiver, or is about a plan with an objection. Such a plan needs
-// a waiver even if no policy is declared any more.
+// HaveObjections reports whether any of the gate records is a waiver, or is about a plan with an objection, such as a
+// policy's denial. Such a plan needs a waiver even if no policy is declared any more.
 func HaveObjections(snap *ledger.Snapshot, prefix string, lines []gate.Record) bool {
 	var hashes []string
 	for _, l := range lines {
@@ -110,7 +109,8 @@ func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 	return f, nil
 }
 
-// Objections returns what can be waived in the plan with a source hash, or nil if that plan is not known.
+// Objections returns the objections that can be waived in the plan whose sources have the given hash, or nil if that plan
+// is not known.
 func Objections(snap *ledger.Snapshot, prefix, hash string, shown Shown) []gate.Need {
 	if shown.Hash() != hash {
 		shown, _ = readEvidence(snap, prefix, hash)

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Question is one gate, checked for one digest.
+// Question asks whether one gate is open for the plan with one digest.
 type Question struct {
 	Site        *repository.Site
 	Member      string // the workspace project
@@ -33,12 +33,13 @@ type Question struct {
 	// Optional only stores the plan, so that it can be approved. Nobody is asked to, and nothing is decided.
 	Optional bool
 
-	// Only ManualGates set these.
+	// review and unknownAuthors are set only for questions that ManualGates builds.
 	review         *gate.ReviewRule
 	unknownAuthors string
 }
 
-// About returns the question with the plan that its digest is of. An approval must then match the plan's sources too.
+// About returns the question with the plan whose digest it asks about. An approval must then match the plan's sources too.
+// The nothing map is true for members that have nothing to apply.
 func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
 	q.Plan = &gate.Plan{Side: plan, Nothing: nothing}
 	return q
@@ -62,7 +63,7 @@ func SignFlags(rule project.ApprovalRule) string {
 // PullSignFlags is SignFlags for the gate of a pull request.
 func PullSignFlags(p Policy) string { return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate)) }
 
-// Outcome is a verdict on the current ledger.
+// Outcome is the answer to a [Question], from the ledger as it is now.
 type Outcome struct {
 	gate.Verdict
 
@@ -70,7 +71,8 @@ type Outcome struct {
 	Warning string       // from writing the ledger
 	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
 	Difference string
-	// Earlier is the digest of the approved plan, if that is an earlier one. See Question.Members and beforeRefresh.
+	// Earlier is the digest of the approved plan, if the approval of an earlier plan opened the gate. See Question.Members
+	// and beforeRefresh.
 	Earlier digest.Digest
 }
 
@@ -111,7 +113,7 @@ func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
 	return outcomes, err
 }
 
-// decide sets out, and returns the files that record a wait.
+// decide stores the gate's outcome in out. It returns the ledger files to write, which record that the plan is waiting.
 func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcome) ([]ledger.File, error) {
 	prefix := project.LedgerPrefix(q.Member)
 	if q.Optional {

@@ -39,11 +39,11 @@ func ReadGroupLocks(snap *ledger.Snapshot, prefix, env string) (record.Groups, e
 	return groups, err
 }
 
-// groupsIn reads one record.
+// groupsIn reads the lock record at a path of the ledger.
 func groupsIn(snap *ledger.Snapshot, path string) (groups record.Groups, found bool, err error) {
 	data, found, err := snap.Read(path)
 	_, unfit := errors.AsType[*git.UnfitError](err)
-	// An unfit file, such as one that is too large, exists. It is reported as unreadable below.
+	// A file that git refuses to read, such as one that is too large, is not absent. It is reported as unreadable below.
 	absent := err != nil || !found
 	if absent && !unfit {
 		return record.Groups{}, false, err

@@ -13,7 +13,8 @@ import (
 // Hiding the copies of sensitive values changes a plan's digest and hash. This file lets a stored approval
 // of the earlier digest count, whether it is from before an upgrade or from before the value became sensitive.
 
-// unhiddenQuery returns the query and the plan as they were before the hiding. ok is false if they are the same.
+// unhiddenQuery returns the query and the plan with the digest and hash that they had before copies of sensitive values
+// were hidden. ok is false if the hiding changed nothing.
 func unhiddenQuery(q gate.Query, plan cover.Side) (_ gate.Query, earlier cover.Side, ok bool) {
 	earlier, ok = plan.BeforeHiding()
 	if ok && digest.Same(q.Digest, plan.Doc.Digest) { // the digest of a round or a wave does not change
@@ -22,7 +23,8 @@ func unhiddenQuery(q gate.Query, plan cover.Side) (_ gate.Query, earlier cover.S
 	return q, earlier, ok
 }
 
-// beforeHiding returns an open outcome if the plan is approved under its earlier digest.
+// beforeHiding returns an open outcome if the plan is approved under the digest that it had before copies of sensitive
+// values were hidden.
 func (q Question) beforeHiding(ctx context.Context, snap *ledger.Snapshot) (closed Outcome, _ error) {
 	if q.Plan == nil {
 		return closed, nil

@@ -9,8 +9,9 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// waitingAuthors lets `chant approve` refuse an author early at a deployment's gate, whose op names no commit to take
-// the authors from. Gate decisions never read it. It shares a file with [WaitingPlan], whose readers skip it.
+// waitingAuthors is a ledger record of who wrote the code that waits at a deployment's gate, whose op names no commit to
+// take the authors from. It lets `chant approve` refuse an author early; gate decisions never read it. It shares a file
+// with [WaitingPlan], whose readers skip it.
 type waitingAuthors struct {
 	Op      string   `json:"op"`
 	Gate    string   `json:"gate"`
@@ -33,7 +34,7 @@ func WaitingAuthors(snap *ledger.Snapshot, prefix string, q gate.Query) (authors
 	return authors, err
 }
 
-// appendAuthors adds the line for WaitingAuthors, unless it is already the current one.
+// appendAuthors adds a waitingAuthors record to files, unless the ledger already lists the same authors.
 func (q Question) appendAuthors(files []ledger.File, snap *ledger.Snapshot, prefix string) ([]ledger.File, error) {
 	authors := []string{}
 	for _, who := range q.review.Authors {

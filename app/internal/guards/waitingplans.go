@@ -52,7 +52,8 @@ func AllWaitingPlans(snap *ledger.Snapshot, prefix string, d digest.Digest) ([]W
 	return plans, err
 }
 
-// waitingFiles returns the files that store a waiting plan, unless it is already the current one. plan may be nil.
+// waitingFiles returns the ledger files that store plan as waiting at a gate, or none if it is already stored as the
+// gate's current plan. plan may be nil.
 func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Verdict, plan *gate.Plan) ([]ledger.File, error) {
 	if plan == nil || len(plan.Sources) == 0 {
 		return nil, nil
@@ -124,8 +125,8 @@ type WaitingGate struct {
 	Unmet   string
 }
 
-// WaitingGates returns the gates in an op's lines whose current plan is not approved. With a zero
-// time it includes those whose pending record has expired.
+// WaitingGates returns the gates in an op's records whose current plan is not approved. If now is zero, it includes the
+// gates whose pending record has expired.
 func WaitingGates(snap *ledger.Snapshot, prefix string, lines []gate.Record, now time.Time) ([]WaitingGate, error) {
 	var out []WaitingGate
 	for _, r := range gate.Waiting(slices.DeleteFunc(slices.Clone(lines), gate.Record.IsResolution), now) {
@@ -179,8 +180,8 @@ func CurrentLine(snap *ledger.Snapshot, prefix, op, env string) (report.Line, er
 	return report.Line{}, err
 }
 
-// BindsDocument reports whether d is the document's digest, its set digest as at a wave's gate, or the
-// plan digest of its only member.
+// BindsDocument reports whether an approval of digest d refers to doc: d is the document's digest, the digest of its set
+// of members, which a wave's gate uses, or the plan digest of its only member.
 func BindsDocument(doc *changeset.Document, d digest.Digest) bool {
 	if len(doc.Members) == 1 && doc.Members[0].PlanDigest != nil && digest.Same(*doc.Members[0].PlanDigest, d) {
 		return true

@@ -2,7 +2,7 @@ package mergestatus
 
 // Facts is the input of Derive. A caller includes only the merges and roots that it needs.
 type Facts struct {
-	// Merges must also include the merges that these wait for in earlier environments; see [Merge.Awaited].
+	// Merges must also include every merge that one of them waits for in an earlier environment; see [Merge.Awaited].
 	Merges []Merge
 	// Stored has the entries of earlier boards, for the merges that are not in Merges.
 	Stored []Entry

@@ -41,7 +41,8 @@ func (c *Call) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Calls returns the calls of a run that has ended. A run that was cancelled, or that restarts by itself, has none.
+// Calls returns, by root, why a run that has ended needs a person's attention. A run that was cancelled, or that restarts
+// by itself, needs none.
 func (r Run) Calls() Calls {
 	if r.Restarts || r.Cancelled != "" {
 		return Calls{}

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// Part is the status of one place in a combined one.
+// Part is one environment's share of a commit status that combines several environments.
 type Part struct {
 	Status
 
@@ -43,7 +43,8 @@ func Combine(parts []Part, places int) Status {
 	return worst.Status
 }
 
-// results says in a few words what became of each place that had something to do.
+// results returns one status that sums up the result of each environment that had something to do, such as "applied in
+// dev".
 func results(parts []Part) Status {
 	var words []string
 	names := map[string][]string{}

@@ -12,8 +12,8 @@ import (
 // Status is the apply status of a commit of a branch.
 type Status struct{ Outcome, Summary, URL string }
 
-// continued is the summary of a commit that a later run has taken over. It names no commit, so that it is not posted
-// again for each one.
+// continued is the summary of a commit whose apply a later commit has taken over. It does not name the later commit, so
+// that the status is not posted again for each new one.
 const continued = "continued by the apply of a later commit"
 
 // IncludedIn is the status of a commit that a later one has applied.
@@ -31,7 +31,7 @@ type Commits struct {
 	// Runs has, by commit, the statuses of the newest run, of older runs that are still active, and of an apply that is
 	// about to start.
 	Runs map[string]Status
-	// Tracked are the commits that had not succeeded before, and Stored has the standings of their merges.
+	// Tracked are the commits whose apply status had not succeeded before. Stored has the standings of their merges.
 	Tracked []string
 	Stored  []Entry
 	// Included are the merges in the newest run, if that has stopped. They may never have had a run of their own.

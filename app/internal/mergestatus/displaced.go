@@ -33,7 +33,7 @@ func (p HistoryPlace) Displaced() (w Wait, ended bool) {
 	tip := p.Line[0]
 	base := p.Env.Base()
 	position := slices.Index(p.Line, p.Merge)
-	// A merge that is reachable only through a second parent was on the mainline if it has a record.
+	// A merge that the branch reaches only through a second parent was once on the mainline if it has a merge record.
 	belongsOnLine := p.Recorded || !p.Contained
 	removed := position < 0 && belongsOnLine
 	passed := position >= 0 && slices.Contains(p.Line[:position+1], base)

@@ -100,7 +100,7 @@ type blockingMerge struct {
 
 	earlier  Earlier
 	standing Standing
-	// whole reports that the standing is that of a run, which other merges have stopped.
+	// whole reports that standing describes the environment's whole apply, which has stopped because of other merges.
 	whole bool
 }
 
@@ -137,7 +137,8 @@ func (f Facts) blockingMerge(m Merge, e Earlier) (_ blockingMerge, found bool) {
 	return blockingMerge{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
 }
 
-// describe returns the cause of the wait and what ends it, in Markdown. green is the commit that has the status.
+// describe returns the cause of the wait and what ends it, in Markdown. green is the commit whose status shows the earlier
+// environment's apply.
 func (h blockingMerge) describe(green string) string {
 	what := h.pullName()
 	switch {

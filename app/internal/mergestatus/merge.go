@@ -34,7 +34,7 @@ type Merge struct {
 	Progress reconcile.Merge
 	// Record is nil until the merge is recorded.
 	Record *record.Merge
-	// Line is set if a force push may have removed the merge from the branch.
+	// Line is the merge's position in the branch's history. It is set if a force push may have removed the merge.
 	Line *Line
 	// Applied is the apply on the ledger that includes the merge, and Result what the ledger says of its changes.
 	Applied *record.Apply
@@ -43,19 +43,19 @@ type Merge struct {
 	Unconfirmed Wait
 	// Ending reports that Applied is on the ledger, but its run is not stored yet.
 	Ending bool
-	// Run is the newest run that includes it. Retrying reports that a retry of that one is being planned.
+	// Run is the newest run that includes the merge. Retrying reports that a retry of that run is being planned.
 	Run      *Account
 	Retrying bool
-	// Job is the CI job that includes it.
+	// Job is the CI job that applies the merge.
 	Job Job
-	// Due is the apply that includes it and has no run yet.
+	// Due is the apply that will include the merge, if that apply has no run yet.
 	Due Due
-	// Target says why no apply includes it.
+	// Target says why no apply includes the merge.
 	Target Wait
 	// Missed are the merge's roots that the root rules no longer declare.
 	Missed    []string
 	Obstacles Obstacles
-	// Earlier has the environments that it waits for.
+	// Earlier has the environments that must apply the merge first, and that it still waits for.
 	Earlier []Earlier
 }
 
@@ -72,14 +72,15 @@ type Line struct {
 // Job is the state of an apply job in CI.
 type Job struct {
 	Commit, State, Description, URL string
-	// Stops has the roots that it has left, once it has ended.
+	// Stops has the roots that the job left unapplied, once it has ended.
 	Stops map[string]record.Stop
 }
 
 // Due is a green commit whose apply has no run yet.
 type Due struct {
 	Commit string
-	// Behind is the commit of the running apply that it must wait for, and Roots are those left in that apply.
+	// Behind is the commit of the running apply that this apply must wait for. Roots are the roots that the running apply
+	// has yet to finish.
 	Behind string
 	Roots  []string
 }

@@ -20,7 +20,7 @@ type Idle struct {
 	// Apply and Record are the pools of this place's apply and record jobs. AnyRecord is that of any environment's record
 	// job.
 	Apply, Record, AnyRecord string
-	// FirstRecord reports that an environment has no record yet. Until it has, no commit is tagged.
+	// FirstRecord reports that an environment has no merge record yet. Until it has one, no commit is tagged green.
 	FirstRecord bool
 }
 
@@ -70,8 +70,8 @@ func (o Obstacles) failure(Merge, Standing) Wait {
 	return Wait{}
 }
 
-// hold returns the wait for an unreadable comment. It does not replace a run's result, so that a gate keeps its approve
-// line.
+// hold returns the wait for a comment that cannot be read and might be a revocation. It does not replace a run's result,
+// so that a gate keeps its approve line.
 func (o Obstacles) hold(_ Merge, s Standing) Wait {
 	if s.Reported {
 		return Wait{}

@@ -25,13 +25,14 @@ type Root struct {
 
 	Name string
 	Env  *rootstate.Overview
-	// Applied is the newest merge that changed it and has applied, and Pending the oldest that has not. Either may be "".
+	// Applied is the newest merge that changed the root and has applied, and Pending the oldest that has not. Either may
+	// be "".
 	Applied, Pending string
 	// InRun is the root's progress in the newest running apply. The ledger gets it only when that apply ends.
 	InRun InRun
 }
 
-// InRun is a root in a running apply. The zero value says that it has not ended there.
+// InRun is a root's result in an apply that is still running. It is zero until the root has applied or stopped.
 type InRun struct {
 	Stop    record.Stop
 	Applied bool
@@ -116,7 +117,8 @@ func (r Root) explain(stop record.Stop) string {
 	return stop.String()
 }
 
-// remarks returns what to append to a stopped root's reason from the standings of its merges.
+// remarks returns text to append to the reason why a root is stopped: that the earlier environment it waits for has
+// failed, or that it also needs an approval.
 func (r Root) remarks(merges index) (text string) {
 	if e, found := merges.find(r.Place, func(e Entry) bool { return e.Cause.Failed }); found && r.waitsFor(e.Cause) {
 		text += "; " + e.Cause.failure()
@@ -138,7 +140,8 @@ func (r Root) waitsFor(c Cause) bool {
 // knownToLedger are the reasons for which the ledger is more current than a merge's stored standing.
 var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonFailed, ReasonFrozen, ReasonEarlier}
 
-// unlessHeldUp prefers the standing of the root's pending merge, which has the obstacles that the ledger cannot see.
+// unlessHeldUp returns fromLedger, unless the root's pending merge waits for something that the ledger cannot see, such as
+// a worker. It then returns that merge's reason.
 func (r Root) unlessHeldUp(merges index, fromLedger RootStanding) RootStanding {
 	e, found := merges.find(r.Place, func(e Entry) bool { return e.Merge == r.Pending && !e.Done() })
 	if !found { // a merge without a record may concern any root

@@ -20,19 +20,19 @@ const UnenforcedHint = "cannot be approved, see the note"
 // Run is the facts about an apply.
 type Run struct {
 	Report report.Report
-	// Shown is the report with the changes of earlier attempts, as its note has it.
+	// Shown is the report as the note shows it, including the changes of earlier attempts.
 	Shown note.Input
-	// Stops has the roots that it did not start, and Gates the closed gates.
+	// Stops has the roots that the apply did not start, and Gates has its closed gates.
 	Stops map[string]record.Stop
 	Gates []Gate
-	// Cancelled says who cancelled it, as in "cancelled by alice".
+	// Cancelled says who cancelled the apply, as in "cancelled by alice".
 	Cancelled string
-	// Retry says how to run it again after a failure. It may be "".
+	// Retry says how to run the apply again after a failure. It may be "".
 	Retry   string
 	Running bool
 	// Idle reports that no root may start, and Restarts that another run follows by itself.
 	Idle, Restarts bool
-	// Locked reports that an interrupted group or an unpushed state prevented its plan.
+	// Locked reports that the apply could not plan, because of the lock of an interrupted group or of an unpushed state.
 	Locked bool
 	// Unenforced reports that the gate has a setting that this version cannot enforce.
 	Unenforced bool
@@ -50,7 +50,8 @@ type Gate struct {
 type Account struct {
 	Run
 
-	// Finished reports that each own change is applied or superseded, and Undone that later merges undid them all.
+	// Finished reports that each of the merge's own changes is applied or superseded, and Undone that later merges undid
+	// them all.
 	Finished, Undone bool
 	// Own are the merge's unfinished roots. It is nil if the run concerns every merge alike.
 	Own      []string
@@ -99,7 +100,7 @@ func (a Account) Standing() Standing {
 	return s
 }
 
-// askedMeanwhile returns the own roots that wait for something else, and can be approved already.
+// askedMeanwhile returns the merge's own roots that wait for something besides an approval, but can be approved already.
 func (a Account) askedMeanwhile() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.atGates())), func(root string) bool {
 		switch a.Stops[root].Cause {
@@ -111,7 +112,8 @@ func (a Account) askedMeanwhile() []string {
 	})
 }
 
-// causes gives the reason for each cause of a stop. A merge has the first that one of its roots has.
+// causes maps the cause of a root's stop to a reason and a next step. A merge gets the first entry that matches one of its
+// roots.
 var causes = []struct {
 	cause  record.Cause
 	reason Reason
@@ -151,8 +153,8 @@ func (a Account) reason(outcome string) (_ Reason, _ Next, root string) {
 	return ReasonApproval, NextApprove, ""
 }
 
-// stopsInOrder returns the stops of the merge's own roots, and then those of the roots that block them. A call replaces
-// its root's stop.
+// stopsInOrder returns the stops of the merge's own roots, and then the stops of the roots that block them. For a root in
+// calls, the call's cause replaces the recorded stop.
 func (a Account) stopsInOrder(calls Calls) [2]map[string]record.Stop {
 	own := map[string]record.Stop{}
 	maps.Copy(own, a.Stops)
@@ -172,7 +174,8 @@ func (a Account) stopsInOrder(calls Calls) [2]map[string]record.Stop {
 	return [2]map[string]record.Stop{own, blockers}
 }
 
-// awaited returns, by earlier environment, the commits that hold the own roots or their blockers.
+// awaited returns, by earlier environment, the commits that must apply there before the merge's own roots, or the roots
+// that block them, can start.
 func (a Account) awaited() map[string][]string {
 	awaited := map[string][]string{}
 	for _, stops := range a.stopsInOrder(nil) { // a root that also needs an approval still waits

@@ -57,7 +57,8 @@ const (
 
 // Cause is what a merge waits for. Fields that do not apply are empty.
 type Cause struct {
-	// Env is set if it is in an earlier environment. Pull and Commit then name the merge there.
+	// Env is set if the merge waits for an earlier environment. Pull and Commit then name the merge that is unapplied
+	// there.
 	Env    string `json:"env,omitempty"`
 	Pull   int    `json:"pull,omitempty"`
 	Commit string `json:"commit,omitempty"`
@@ -77,8 +78,8 @@ type Standing struct {
 	// Outcome is the state of its commit status, and Summary the description.
 	Outcome string `json:"outcome"`
 	Summary string `json:"summary"`
-	// Details is Markdown for the note. Itself adds what the same pull request needs in an earlier environment, which a
-	// combined note leaves out.
+	// Details is Markdown for the note. The Itself field adds what the same pull request needs in an earlier environment,
+	// which a note that combines environments leaves out.
 	Details string `json:"-"`
 	Itself  string `json:"-"`
 	Source  Source `json:"source,omitempty"`
@@ -89,7 +90,8 @@ type Standing struct {
 	URL    string `json:"url,omitempty"`
 	// Unapproved are the roots that will need an approval once their present wait has ended.
 	Unapproved []string `json:"unapproved,omitempty"`
-	// Unconfirmed is set while the server does not trust the record of its apply. That ends when the ledger is accepted.
+	// Unconfirmed is set while the server does not trust the ledger's record of the merge's apply. That ends when someone
+	// accepts the ledger.
 	Unconfirmed bool `json:"-"`
 }
 

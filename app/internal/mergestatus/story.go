@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// NoteStory returns what a note shows of a story.
+// NoteStory converts a story, which says what became of a pull request's changes, to the form that a note shows.
 func NoteStory(s story.Story) note.Story {
 	told := note.Story{Inherited: InheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
 	told.AlsoApproved = map[string][]report.Merge{}
@@ -24,7 +24,7 @@ func NoteStory(s story.Story) note.Story {
 	return told
 }
 
-// InheritedParts returns the parts of a plan that a note labels with other merges.
+// InheritedParts returns, for each part of a plan that comes from other merges, the merges that a note names beside it.
 func InheritedParts(others lineage.Others) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for part, merges := range others {

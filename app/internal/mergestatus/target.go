@@ -7,7 +7,7 @@ import (
 
 // Target explains why no apply has started for a merge. The code that starts applies fills it in.
 type Target struct {
-	// Commit is the newest green commit, and Includes reports that it has the merge.
+	// Commit is the newest green commit, and Merge the commit of the merge. Includes reports that Commit contains Merge.
 	Commit, Merge string
 	Includes      bool
 	// Refused says why no commit can be applied. NotGreen says why the green tag of Commit does not count.

@@ -33,13 +33,15 @@ type Approvals struct {
 	// shows a secret. It may be nil.
 	Unstored func(digest.Digest) *gate.Plan
 
-	// newest is set while an older commit's gate is decided. It is the scope of the commit that is being applied.
+	// newest is the scope of the commit that is being applied. It is set only while the gate of an older commit is
+	// decided.
 	newest *applygates.Scope
-	// ownOnly ignores approvals at older gates. It keeps the reading of votes from recursing.
+	// ownOnly ignores approvals at the gates of older commits. Without it, checking a vote would recurse into reading
+	// votes.
 	ownOnly bool
 }
 
-// KeyOf identifies an approved plan. Stored runs contain these keys.
+// KeyOf returns the key that identifies an approved plan. Stored applies contain these keys.
 func KeyOf(m *cover.Merge) string {
 	if m.Partial {
 		return m.Op + " " + m.Gate + voteMark + m.Approvers[0] + " " + m.Digest.String()
@@ -70,8 +72,8 @@ func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover
 	return plans, r.requireFileOwners(ctx, plans, gate.Plan{Side: fresh})
 }
 
-// Recheck returns the plans whose keys pass only, to tell whether they are still approved. It does not load their
-// documents.
+// Recheck reads again the approved plans whose keys only accepts, to tell whether they are still approved. It does not
+// load their documents.
 func (a Approvals) Recheck(ctx context.Context, snap *ledger.Snapshot, only func(key string) bool) ([]cover.Merge, error) {
 	return planReader{Approvals: a, Records: a.records(snap), only: only}.read(ctx)
 }
@@ -80,14 +82,15 @@ func (a Approvals) records(snap *ledger.Snapshot) Records {
 	return In(snap, project.LedgerPrefix(a.Scope.Member), a.Policy.Env.Name)
 }
 
-// AtGates returns the approvals at the gates of the commit at a position that count as approved plans.
+// AtGates returns the approval records at the gates of the commit scope.Merges[position] that approve a plan.
 func (r Records) AtGates(scope applygates.Scope, position int) ([]gate.Record, error) {
 	lines, err := r.lines(scope.OpAt(position))
 	return slices.DeleteFunc(lines, func(l gate.Record) bool { return !scope.ApprovesPlan(position, l) }), err
 }
 
-// CountAtGates counts the approvals that AtGates returns for all commits, so that a caller can notice a new one. In an
-// apply as a whole, it adds those at the newest commit's gate if they may complete a quorum with others.
+// CountAtGates counts the approvals that AtGates returns for all commits, so that a caller can notice a new one. If the
+// environment applies all roots together, it also counts the approvals at the newest commit's main gate that may complete
+// a quorum with approvals given elsewhere.
 func (r Records) CountAtGates(scope applygates.Scope) (n int, _ error) {
 	for position := range scope.Merges {
 		lines, err := r.AtGates(scope, position)
@@ -171,7 +174,7 @@ func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, e
 	return plan, err
 }
 
-// invalidDependency names the op of an approval that a merge relies on and that is no longer valid.
+// invalidDependency returns the op of the first approval in m.ReliesOn that is no longer valid, or "".
 func (r planReader) invalidDependency(ctx context.Context, m record.Merge) (string, error) {
 	for _, reliance := range m.ReliesOn {
 		together := slices.DeleteFunc(slices.Clone(m.ReliesOn), func(other record.Reliance) bool { return other.Commit != reliance.Commit || other.Approver == "" })
@@ -210,7 +213,7 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 	plan.OnTopOf = lineage.OnTopOf(r.Scope.Commits, plan.Base)
 }
 
-// ofGates returns the plans approved at the gates of the commit at a position, oldest first.
+// ofGates returns the plans approved at the gates of the commit Scope.Merges[position], oldest first.
 func (r planReader) ofGates(ctx context.Context, position int) (plans []cover.Merge, _ error) {
 	lines, err := r.AtGates(r.Scope, position)
 	if err != nil {
@@ -258,8 +261,8 @@ func (r planReader) checkGate(ctx context.Context, position int, approval gate.R
 	return v, err
 }
 
-// decideGate decides the gate of an approval with the authors that its commit had then. sources, if not "", selects one
-// plan of its digest.
+// decideGate decides the gate where an approval was given, counting only the authors up to that gate's commit. sources, if
+// not "", selects one of the plans that share the approval's digest.
 func (r planReader) decideGate(ctx context.Context, position int, approval gate.Record, doc *changeset.Document, sources string, known ...gate.Plan) (gate.Verdict, error) {
 	then := r.Approvals
 	then.newest = &r.Scope

@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// dropped says how an earlier environment gave up a merge that a root here still has, as by reverting it there. The
-// root's change is then untested. It returns the zero Void if that did not happen.
+// dropped returns why root must not apply merge m untested: an earlier environment gave up m's change, for example by
+// reverting it there. It returns the zero Void if none did.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
 	for _, env := range r.Planned.Earlier {
 		if m.Commit == r.Planned.Commit || len(env.Merges[m.Commit].Changed) == 0 {
@@ -68,8 +68,8 @@ type dropSearch struct {
 	root, finished string
 }
 
-// find returns the merge that undid it, and a phrase that says how, such as "reverted them in dev". how is "" if there
-// is none.
+// find returns the later merge that undid d.merge in the earlier environment, and a phrase that says how, such as
+// "reverted them in dev". how is "" if there is no such merge.
 func (d dropSearch) find(ctx context.Context) (by record.Merge, how string) {
 	head := d.Planned.Commit
 	changed := d.env.Merges[d.merge.Commit].Changed
@@ -92,7 +92,7 @@ func (d dropSearch) find(ctx context.Context) (by record.Merge, how string) {
 	return d.inFiles(ctx, trial)
 }
 
-// inSettings is find for the settings of a member.
+// inSettings is like find, but looks only at what d.merge changed in one member's settings.
 func (d dropSearch) inSettings(ctx context.Context, member string) (by record.Merge, how string) {
 	since := func(env, name, commit string) rootstate.SettingsEdit {
 		return d.edits.Settings(ctx, record.Merge{Base: d.merge.Commit, Commit: commit}, env, name)
@@ -120,8 +120,8 @@ func (d dropSearch) inSettings(ctx context.Context, member string) (by record.Me
 
 func (d dropSearch) reverted() string { return "reverted them in " + d.env.Name }
 
-// alteredBy returns find's result for a merge that altered the change. One that also changed this root does not count,
-// because its plan showed the result.
+// alteredBy returns find's result for a merge m that altered the change before the earlier environment applied it. If m
+// also changed d.root it does not count, because m's plan showed the result.
 func (d dropSearch) alteredBy(m record.Merge) (by record.Merge, how string) {
 	if rootstate.Concerns(m, d.root, nil) == rootstate.Direct {
 		return by, ""
@@ -129,7 +129,7 @@ func (d dropSearch) alteredBy(m record.Merge) (by record.Merge, how string) {
 	return m, "changed them in " + d.env.Name + " before they applied there"
 }
 
-// inFiles is find for the input files of some members.
+// inFiles is like find, but looks only at what d.merge changed in the input files of the given members.
 func (d dropSearch) inFiles(ctx context.Context, changed []string) (by record.Merge, how string) {
 	head := d.Planned.Commit
 	rootAndUpstream := append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)
@@ -146,7 +146,8 @@ func (d dropSearch) inFiles(ctx context.Context, changed []string) (by record.Me
 	return by, ""
 }
 
-// skippedCheck reports whether a command was removed before it had passed with the merge, and nobody approved that.
+// skippedCheck reports whether a command step was removed from the earlier environment before it had passed with d.merge,
+// and nobody approved the removal.
 func (d dropSearch) skippedCheck(ctx context.Context, command string) (by record.Merge, skipped bool) {
 	at := cmp.Or(d.finished, d.Planned.Commit)
 	lost, _ := d.lost(ctx, d.env.Name, command, d.merge.Commit, at)
@@ -173,7 +174,7 @@ func (d dropSearch) lastToChange(ctx context.Context, upTo string, files []strin
 	return record.Merge{Commit: d.Planned.Commit}
 }
 
-// lastToLose is lastToChange for the merge that disabled or removed a member.
+// lastToLose returns the newest merge up to a commit that disabled or removed a member.
 func (d dropSearch) lastToLose(ctx context.Context, upTo, member string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
 		if len(d.edits.Declarations(ctx, l)) == 0 {
@@ -186,7 +187,7 @@ func (d dropSearch) lastToLose(ctx context.Context, upTo, member string) record.
 	return d.lastToChange(ctx, upTo, nil)
 }
 
-// lastToSet is lastToChange for some settings of a member.
+// lastToSet returns the newest merge up to a commit that changed one of the given settings of a member.
 func (d dropSearch) lastToSet(ctx context.Context, upTo, member string, paths []string) record.Merge {
 	for _, l := range d.landingsSince(upTo) {
 		if len(lists.Among(paths, d.edits.Settings(ctx, l, d.env.Name, member).Paths())) > 0 {
@@ -196,7 +197,7 @@ func (d dropSearch) lastToSet(ctx context.Context, upTo, member string, paths []
 	return record.Merge{Commit: d.Planned.Commit}
 }
 
-// landingsSince returns the merges after the dropped one, newest first.
+// landingsSince returns the merges after d.merge, up to and including the commit upTo, newest first.
 func (d dropSearch) landingsSince(upTo string) (merges []record.Merge) {
 	landings, err := d.Records.Landings(repository.Between(d.Line, upTo, d.merge.Commit))
 	d.err = cmp.Or(d.err, err)
@@ -206,7 +207,7 @@ func (d dropSearch) landingsSince(upTo string) (merges []record.Merge) {
 	return merges
 }
 
-// lost calls Project.Lost.
+// lost calls Project.Lost, and keeps its error in r.edits.
 func (r *pastReader) lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool) {
 	lost, isCommand, err := r.Project.Lost(ctx, env, member, from, to)
 	r.edits.keepErr(err)

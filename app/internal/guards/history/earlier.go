@@ -46,8 +46,8 @@ func (r Records) addEarlier(earlier rootstate.Earlier, line []git.Commit, commit
 	return err
 }
 
-// recent returns the commits of a line that are newer than what the environment had completely applied at a time. It
-// returns nothing if the environment has no deployed commit yet.
+// recent returns the commits of line that the environment had not completely applied at the time by. It returns nothing if
+// the environment has no deployed commit yet.
 func (r Records) recent(line []git.Commit, by time.Time) ([]git.Commit, error) {
 	env, err := r.Deployed(line)
 	commit := env.Base()

@@ -84,7 +84,8 @@ type edits struct {
 	replays  map[[3]string]string
 }
 
-// editKey identifies a cached answer. Finding reverts asks about every pair of a member's merges.
+// editKey identifies a cached diff. The cache matters because the search for reverts compares every pair of a member's
+// merges.
 type editKey struct{ from, to, env, member string }
 
 func newEdits(clone *git.Clone, code Code, env string) *edits {
@@ -190,7 +191,8 @@ func (e *edits) Reverts(ctx context.Context, later, earlier record.Merge, member
 }
 
 func (e *edits) revertsFiles(ctx context.Context, later, earlier record.Merge, files []string) bool {
-	// The sums rule out nearly every pair without starting git.
+	// The line sums of a merge and its revert cancel out, which rules out nearly every pair without a git command per
+	// pair.
 	if slices.ContainsFunc(files, func(file string) bool { return e.lineSum(ctx, earlier, file)+e.lineSum(ctx, later, file) != 0 }) {
 		return false
 	}
@@ -233,24 +235,24 @@ func (e *edits) replay(ctx context.Context, from, to, onto string) string {
 	return commit
 }
 
-// Altered returns those of a merge's files in which its change is not intact at a later commit.
+// Altered returns the files, among those given, in which merge m's change is no longer intact at the later commit at.
 func (e *edits) Altered(ctx context.Context, m record.Merge, at string, files []string) []string {
 	if files = lists.Among(files, e.Between(ctx, m.Commit, at)); len(files) == 0 {
 		return nil
 	}
-	// Making the change again alters nothing where it is intact.
+	// Replaying the merge onto the later commit changes only the files where its change is not intact.
 	if again := e.replay(ctx, m.Base, m.Commit, at); again != "" {
 		return lists.Among(files, e.Between(ctx, at, again))
 	}
 	return files
 }
 
-// Restored returns those of a merge's files in which a later commit has the content from before it.
+// Restored returns the files, among those given, in which merge m's change has been undone at the later commit at.
 func (e *edits) Restored(ctx context.Context, m record.Merge, at string, files []string) []string {
 	if files = e.Altered(ctx, m, at, files); len(files) == 0 {
 		return nil
 	}
-	// Undoing the change alters nothing where it is undone.
+	// Reverting the merge on the later commit leaves alone the files where it is already undone.
 	if undone := e.replay(ctx, m.Commit, m.Base, at); undone != "" {
 		return lists.Without(files, e.Between(ctx, at, undone))
 	}

@@ -17,9 +17,9 @@ import (
 // followUpDepth bounds the merges that AppliedUnder reads.
 const followUpDepth = 50
 
-// AppliedUnder returns cover.Merge.Applied for a plan that was made on base, and merged into onto. Records that cannot
-// be read are left out, which can only cover less. It returns nil if signatures are required, because these records are
-// not signed.
+// AppliedUnder returns the function for cover.Merge.Applied, which lists a member's plans that were still unapplied below
+// a pull request. The pull request was planned on base and merged into onto. Unreadable records are skipped, which can
+// only cover less. It returns nil if signatures are required, because these records are not signed.
 func AppliedUnder(snap *ledger.Snapshot, prefix string, p guards.Policy, approval gate.Record, base, onto string) func(string) []cover.Applied {
 	if p.Rule(approval.Op, approval.Gate).Signed() {
 		return nil
@@ -44,7 +44,7 @@ type appliedWalk struct {
 	plans                     []cover.Applied
 }
 
-// visit adds the plans of a commit, and returns the next commit or "".
+// visit collects the approved and applied plans of a commit, and returns the older commit to visit next, or "" to stop.
 func (w *appliedWalk) visit(commit string) (next string) {
 	m, mergeErr := repository.ReadMerge(w.snap, w.prefix, w.env, commit)
 	applies, appliesErr := repository.ReadApplies(w.snap, w.prefix, w.env, commit)

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// sideOf returns the plan of an approval at a gate. If the ledger lacks that of a hotfix, a fresh plan with the
-// same digest and sources is used.
+// sideOf returns the plan that an approval was given for. If the ledger lacks the plan of a hotfix, it uses the caller's
+// fresh plan, provided that its digest and sources are the same.
 func (r planReader) sideOf(approval gate.Record) (cover.Side, error) {
 	stored, err := guards.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
 	complete := stored.Doc != nil && stored.Sources != nil

@@ -31,8 +31,8 @@ func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[s
 	return env.States.Idle, nil
 }
 
-// NotRun returns, by root, the merges whose code it has but has not run: the span's idle merges, and those whose code
-// the root began to use later. One whose approval has been revoked is marked unreviewed.
+// NotRun returns, by root, the merges whose code the root has deployed but never run: the span's idle merges, and merges
+// whose code the root began to use later. A merge whose approval has been revoked is marked unreviewed.
 func (r Records) NotRun(span rootstate.Span) (map[string]record.Idle, error) {
 	idle := maps.Clone(span.IdleAndAdopted())
 	merges, err := r.everRevoked(idle)
@@ -80,7 +80,7 @@ func (r Records) Unreviewed(ctx context.Context, site *repository.Site, roots []
 	return rootstate.Range{}.Unreviewed(idle, roots), err
 }
 
-// NotRunBelow is NotRun for the plan of a pull request, given the result of Below.
+// NotRunBelow is like NotRun, for the plan of a pull request. below is the result of [Records.Below].
 func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below rootstate.Span, plan guards.Origin) (_ map[string]record.Idle, err error) {
 	below.Idle, err = r.Idle(nil, nil)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Origins returns the merges with their approved plans. It reads the plans only if there are several merges to tell
-// apart.
+// Origins returns each merge with the changes in its plan, so that a change can be traced to a merge. It reads the plans
+// only if there are several merges to tell apart.
 func (r Records) Origins(merges []record.Merge) (all lineage.Origins, _ error) {
 	for _, m := range merges {
 		var plan cover.Side

@@ -49,8 +49,8 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 	return guards.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
 }
 
-// reviewRule is ReviewRule, but lets the authors of a merge count if that merge has a valid approval: its own, or one
-// at an older gate.
+// reviewRule is like ReviewRule, but lets a merge's authors approve if that merge already has a valid approval, on its
+// pull request or at the gate of an older commit.
 func (a Approvals) reviewRule(ctx context.Context, g applygates.Gate, doc *changeset.Document) (_ *gate.ReviewRule, failed error) {
 	a.Scope.AtGates, failed = a.atOlderGates(ctx, g)
 	a.Scope.Approved = func(m record.Merge) bool {
@@ -62,7 +62,8 @@ func (a Approvals) reviewRule(ctx context.Context, g applygates.Gate, doc *chang
 	return rule, cmp.Or(err, failed)
 }
 
-// atOlderGates returns [applygates.Scope.AtGates]. It reads them only if they matter: when an author has acted at the gate's op.
+// atOlderGates returns the approvals at the gates of older commits, for [applygates.Scope.AtGates]. They matter only if an
+// author has approved at g's op, so it reads them only then.
 func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none rootstate.Quorum, _ error) {
 	if a.ownOnly || !a.Scope.ReviewRules || len(a.Scope.Merges) < 2 {
 		return none, nil

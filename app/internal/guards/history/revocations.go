@@ -37,8 +37,8 @@ func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle)
 	return revoked, nil
 }
 
-// revokedAfter returns a message if an approval at the commit at a position has since been revoked at a related op, and
-// otherwise "". doc is the approved plan.
+// revokedAfter returns a message if an approval at the commit scope.Merges[position] has since been revoked on a related
+// pull request or commit, and otherwise "". doc is the approved plan.
 func (r Records) revokedAfter(scope applygates.Scope, position int, approval gate.Record, doc *changeset.Document) (reason string, _ error) {
 	for _, op := range scope.RevokingOps(position, approval, doc) {
 		lines, err := r.lines(op)

@@ -39,7 +39,8 @@ func (r Records) Unapplied(line []git.Commit) (merges []string, records []record
 	return merges, records, nil
 }
 
-// stillNeeded returns the commits of a line that a root has yet to apply, or whose gates matter to a root that is behind.
+// stillNeeded returns the commits of line that some root has yet to apply, or whose gates have an approval or a revocation
+// for a root that is behind.
 func (r Records) stillNeeded(line []git.Commit) (commits []string, _ error) {
 	var last *record.Apply
 	for i, c := range line {
@@ -66,7 +67,7 @@ func (r Records) stillNeeded(line []git.Commit) (commits []string, _ error) {
 	return commits, nil
 }
 
-// decidesFor reports whether a gate's line may approve or revoke a plan of one of the members.
+// decidesFor reports whether a gate record may approve or revoke a plan of one of the members.
 func (r Records) decidesFor(l gate.Record, members []string) bool {
 	if !l.IsResolution() {
 		return l.RevokedBy != ""

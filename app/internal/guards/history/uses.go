@@ -24,7 +24,7 @@ type Pull struct {
 	Renamed map[string]string
 }
 
-// Uses returns [guards.Origin.Uses].
+// Uses returns, by root, the unapplied commits whose code a pull request brings into that root. See [guards.Origin.Uses].
 func (r Records) Uses(ctx context.Context, clone *git.Clone, p Project, pull Pull) (map[string][]string, error) {
 	uses := map[string][]string{}
 	var commits []string
@@ -62,7 +62,7 @@ func (r Records) Uses(ctx context.Context, clone *git.Clone, p Project, pull Pul
 type usesReader struct {
 	Pull
 	edits *edits
-	// atBase needs a checkout, so it is asked last.
+	// atBase returns each root's input files at the pull request's base. It needs a checkout, so it is called last.
 	atBase func() map[string]*tfscan.Inputs
 }
 

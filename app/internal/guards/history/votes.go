@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// voteMark precedes the person in the key of a vote.
+// voteMark separates the approver's name from the rest of a vote's key.
 const voteMark = " by "
 
 // IsVoteKey reports whether a key is that of one person's approval.
@@ -33,7 +33,7 @@ func KeyOfGate(g record.Gate) string {
 	return KeyOf(&cover.Merge{AtGate: true, Partial: g.Approver != "", Op: g.Op, Gate: g.Gate, Digest: g.Digest, Approvers: []string{g.Approver}})
 }
 
-// ballot is a line that may be a vote, with the position of its commit.
+// ballot is an approval record that may count towards a quorum, with the index of its commit in the unapplied merges.
 type ballot struct {
 	gate.Record
 
@@ -79,8 +79,8 @@ func (r Records) ballots(scope applygates.Scope) (all []ballot, _ error) {
 	return all, nil
 }
 
-// Quorum returns the single approvals that may add up to a quorum besides the approved plans, with the review rule for
-// each member of fresh. fresh has no document if the caller only asks which merges are approved.
+// Quorum returns the individual approvals that may add up to a quorum, apart from the plans in approved, and the review
+// rule for each member of the fresh plan. fresh has no document if the caller only asks which merges are approved.
 func (a Approvals) Quorum(ctx context.Context, snap *ledger.Snapshot, approved []cover.Merge, fresh cover.Side) (rootstate.Quorum, error) {
 	q := rootstate.Quorum{Needed: a.Needed(), ReviewRules: a.Policy.ReviewRules}
 	all, err := a.records(snap).ballots(a.Scope)
@@ -154,7 +154,7 @@ func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q roo
 	return rules, failed
 }
 
-// olderThan keeps the votes that were given at commits older than the scope's newest.
+// olderThan returns q with only the votes that were given at commits older than the scope's newest commit.
 func olderThan(q rootstate.Quorum, scope applygates.Scope) rootstate.Quorum {
 	q.Votes = q.Votes.Where(func(v rootstate.Vote) bool { return scope.Position(v.Commit) > 0 })
 	return q
@@ -238,8 +238,8 @@ func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merg
 	return v, err
 }
 
-// decideOnPull decides the gate of a ballot's pull request. That gate did not ask the owners of other merges, so the
-// plan is marked as lacking every owner and waiver that the fresh one needs.
+// decideOnPull decides the gate of the pull request that a ballot approves. That gate did not ask the owners of other
+// merges, so it marks plan as lacking every owner and waiver that the fresh plan needs.
 func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (none gate.Verdict, _ error) {
 	m := *b.merge
 	m.Approved = &b.PlanDigest
