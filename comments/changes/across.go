@@ -46,7 +46,7 @@ func Across(first, own *changeset.Document, firstEnv, ownEnv string) []Differenc
 	return Since(&renamed, &present)
 }
 
-// stackLabel has the name of a Kubernetes step, so it differs between environments.
+// stackLabel is the path of the label that holds a Kubernetes step's name, so its value differs between environments.
 const stackLabel = `metadata.labels["chant.intentius.io/stack"]`
 
 func changesByMember(d *changeset.Document) map[string][]changeset.Entry {
@@ -127,8 +127,8 @@ func pairMembers(first, own *changeset.Document, scores ...func(a, b string) int
 	return paired
 }
 
-// pairAddresses returns the addresses in own by those in first. Outside Terraform, an address has real names,
-// such as that of a namespace. A resource there pairs with the only one that has its type and last name.
+// pairAddresses maps each resource address in first to the matching address in own. Outside Terraform, an address contains
+// real names, such as a namespace, so such a resource pairs with the only one that has its type and last name.
 func pairAddresses(first, own []changeset.Entry, firstEnv, ownEnv string) map[string]string {
 	namings := []func(changeset.Entry) string{
 		func(e changeset.Entry) string { return e.Address },

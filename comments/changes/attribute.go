@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// Op says what a line of a difference stands for.
+// Op says whether a line of a diff is added, removed, unchanged or hidden.
 type Op byte
 
 // The kinds of line. Hidden lines tell that something changed and not what.

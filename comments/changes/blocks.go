@@ -30,7 +30,8 @@ func (b Block) Title() string {
 	return Title(changeset.Entry{Action: b[0].Action, Importing: b[0].Importing, Address: b.Name()})
 }
 
-// Blocks returns the entries that change something, in their order. An identical change takes the place of its first resource.
+// Blocks groups the entries that change something, in their order. Many resources with an identical change form one block,
+// at the position of the first.
 func (r Renderer) Blocks(entries []changeset.Entry) (blocks []Block) {
 	prints := make([]hash, len(entries))
 	alike := map[hash]Block{}
@@ -54,7 +55,8 @@ func (r Renderer) Blocks(entries []changeset.Entry) (blocks []Block) {
 	return blocks
 }
 
-// canShare is false if an object is lost, or if hidden values may differ.
+// canShare reports whether a change may share a block with identical changes. It may not if an object is lost, or if
+// hidden values may differ.
 func (r Renderer) canShare(e changeset.Entry) bool {
 	can := (e.Action == changeset.Create || e.Action == changeset.Update) && len(e.Attributes) > 0 && !e.Importing
 	r.eachSide(e, func(_ string, own Renderer, e changeset.Entry) {
@@ -63,7 +65,8 @@ func (r Renderer) canShare(e changeset.Entry) bool {
 	return can
 }
 
-// fingerprint does not render the change, because a note has room for only a few of a large plan's.
+// fingerprint returns a hash that is equal for identical changes. It avoids rendering the change, because a note shows
+// only a few changes of a large plan.
 func (r Renderer) fingerprint(e changeset.Entry) hash {
 	parts := []string{e.Member, string(e.Action)}
 	if e.Action == changeset.Create {
@@ -109,7 +112,8 @@ func changedTags(a attribute) []string {
 	return tags
 }
 
-// addresses lists the resources of a block. Their identities matter, such as the port of a rule, unless only tags change.
+// addresses lists the resources of a block, each with the values that identify it, such as the port of a rule. It omits
+// those values if only tags change.
 func (r Renderer) addresses(b Block) (lines []Line) {
 	onlyTags := !slices.ContainsFunc(b[0].Attributes, func(a changeset.Attribute) bool { return !tagsName.MatchString(a.Path) })
 	for i, e := range b {

@@ -16,15 +16,15 @@ type Plan struct {
 	Env      string
 	Document *changeset.Document
 	Details  map[string]report.Details
-	// Complete is that of its [Renderer].
+	// Complete sets [Renderer.Complete] for this plan.
 	Complete bool
 }
 
-// Part has the changes that some environments have, and the others lack. Its Details have only outputs.
-// If it is of several environments, one member stands for a root of each.
+// Part has the changes that exactly the environments in Envs make. Its Details have only outputs. With several
+// environments, one member of Document stands for the matching root of each.
 type Part struct {
 	Envs []string
-	// Differs reports that each change has other values in one of the environments.
+	// Differs reports that the values of each change are not the same in all of the environments.
 	Differs  bool
 	Document *changeset.Document
 	Details  map[string]report.Details
@@ -32,7 +32,8 @@ type Part struct {
 	Renderer Renderer
 }
 
-// Combine splits plans so that each change is in one part. Parts of more environments come first, and of those the one that differs.
+// Combine splits the plans of several environments into parts, so that each change is in one part. Parts with more
+// environments come first. For the same environments, the part whose values differ comes first.
 func Combine(plans []Plan) []Part {
 	renderers := make([]Renderer, len(plans))
 	for i, p := range plans {
@@ -73,7 +74,7 @@ type root struct {
 	details       report.Details
 }
 
-// twins are roots of different plans that stand for each other, in the order of the plans.
+// twins are the matching roots of several environments, such as dev-app and prod-app, in the order of the plans.
 type twins []root
 
 func (t twins) lack(plan int) bool { return t[len(t)-1].plan != plan }
@@ -138,7 +139,8 @@ func withoutEnv(name, env string) string {
 	return name
 }
 
-// mostAlike returns the twins that change most of a root's resources and lack its plan, or -1.
+// mostAlike returns the index of the twins that change the most resources in common with r and have no root of r's plan
+// yet, or -1.
 func mostAlike(all []twins, r root) int {
 	own := map[string]bool{}
 	for _, e := range r.entries {
@@ -163,7 +165,7 @@ func mostAlike(all []twins, r root) int {
 	return best
 }
 
-// change is one of a resource or of an output, as the roots of some plans have it.
+// change is a change to one resource or output, with the indexes of the plans that make it.
 type change struct {
 	plans   []int
 	entries []changeset.Entry // one for each plan, or none for an output
@@ -188,7 +190,7 @@ func (c *change) differs(roots twins, plans []Plan, renderers []Renderer) bool {
 	return differ(versions)
 }
 
-// changesOf matches the changes of twins. They are the same if their action and the remarks about it are.
+// changesOf matches up the changes of twin roots. Two changes match if their address, action and remarks are the same.
 func changesOf(roots twins, renderers []Renderer) (all []*change) {
 	known := map[string]*change{}
 	add := func(id string, plan int) *change {
@@ -218,7 +220,7 @@ type builder struct {
 	Part
 
 	plans []int
-	// labels has the name of each member, by its root in the first plan.
+	// labels maps the name of a root in the first plan to the name of the member that stands for it and its twins.
 	labels map[string]string
 }
 
@@ -259,7 +261,8 @@ func (b *builder) add(roots twins, c *change) {
 	b.Document.Entries = append(b.Document.Entries, shown)
 }
 
-// withOthers adds the attributes of further paths, so that a title names those of every environment.
+// withOthers adds to attributes those of others whose path it lacks, so that a title names the attributes of every
+// environment.
 func withOthers(attributes, others []changeset.Attribute) []changeset.Attribute {
 	for _, other := range others {
 		if !slices.ContainsFunc(attributes, func(a changeset.Attribute) bool { return a.Path == other.Path }) {
@@ -269,7 +272,7 @@ func withOthers(attributes, others []changeset.Attribute) []changeset.Attribute 
 	return attributes
 }
 
-// member returns the name that stands for some roots, and adds that member.
+// member returns the name under which twin roots are shown together, and adds a member of that name to the document.
 func (b *builder) member(roots twins) string {
 	if label, found := b.labels[roots[0].name]; found {
 		return label

@@ -89,7 +89,8 @@ func (p *printer) structure(at place, before, after *node) {
 	case before.isBlock() && after.isBlock():
 		p.line(Same, at, opening+"{", 0)
 		closing = "}" + closing
-		// A large block has many defaults, and needs none of them to tell it from another element.
+		// Only a small block is printed like a list element. A large block has many defaults, and none is needed to
+		// identify it.
 		p.fields(place{depth: at.depth, inElement: len(after.items[0].keys) <= maxItems}, before.items[0], after.items[0])
 	default:
 		p.line(Same, at, opening, 0)
@@ -103,7 +104,8 @@ func (n *node) isBlock() bool {
 	return n.kind == list && len(n.items) == 1 && n.items[0].kind == object && !n.items[0].isJSON()
 }
 
-// identifies adds the names that are common in elements. A resource's own may be secret.
+// identifies reports whether a key names an element of a list. Unlike terraform.Identifies it accepts "id" and "key",
+// which may be secret as attributes of a resource.
 func identifies(key string) bool {
 	return terraform.Identifies(key) || strings.EqualFold(key, "id") || strings.EqualFold(key, "key")
 }

@@ -10,7 +10,7 @@ import (
 // edit is one item of a list in both versions. An added item has no before, and a removed one no after.
 type edit struct {
 	before, after *node
-	// moved says that a changed item has also passed another. Match then has its indexes.
+	// moved reports that a changed item also changed its order in the list. Match then has its old and new indexes.
 	moved bool
 	align.Match
 }
@@ -163,7 +163,8 @@ func only(items []*node) int {
 
 func canPair(a, b *node) bool { return sameShape(a, b) && a.hash != b.hash }
 
-// sharing returns the holders of the features that are rare enough to identify an item.
+// sharing returns the indexes of the items that have one of the features. It ignores features that are too common to
+// identify an item.
 func sharing(features map[feature]bool, holders map[feature][]int) []int {
 	var found []int
 	for f := range features {

@@ -58,7 +58,7 @@ func (n *node) isEmpty() bool {
 	return len(n.items) == 0 && (n.kind != scalar || n.text == `""`)
 }
 
-// field returns nil if there is no such key.
+// field returns an object's value for a key, or nil if there is no such key.
 func (n *node) field(key string) *node {
 	if i, found := slices.BinarySearchFunc(n.keys, key, digest.Compare); found {
 		return n.items[i]
@@ -79,7 +79,8 @@ func (n *node) redacted() bool {
 	return strings.Contains(n.text, redact.Mark) || slices.ContainsFunc(n.keys, masked) || slices.ContainsFunc(n.items, (*node).redacted)
 }
 
-// parse hides the secrets of a value. unknown has true wherever it is known only after apply.
+// parse converts a value to a node, with its secrets hidden. unknown has true wherever the value is known only after
+// apply.
 func parse(v, unknown digest.Value) *node {
 	return input{raw: v, masked: redact.Value(v), unknown: unknown}.node()
 }
@@ -144,7 +145,8 @@ func (in input) text() *node {
 
 func splitLines(s string) []string { return strings.Split(strings.TrimSuffix(s, "\n"), "\n") }
 
-// lineNodes gives each shown line its source. One mark can replace many lines, as of a private key.
+// lineNodes returns a node for each line of a redacted text, with the raw text that it came from. One redaction mark can
+// replace many lines, as of a private key.
 func lineNodes(shown, raw []string) []*node {
 	sources := raw
 	if len(shown) != len(raw) {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Partials adds their known parts to the values that a document calls unknown. The zero value adds none.
+// Partials has the known parts of the values that a document marks as unknown until apply. The zero value has none.
 type Partials struct {
 	values map[attributeKey]terraform.PartialValue
 }
@@ -26,7 +26,7 @@ func PartialsOf(doc *changeset.Document, details map[string]report.Details) Part
 	if doc == nil || len(values) == 0 {
 		return Partials{values}
 	}
-	// The total of several runs can change a resource twice, and has the details of only one run.
+	// A document that sums up several runs can change a resource twice, but has the details of only one run.
 	seen := map[attributeKey]bool{}
 	for _, e := range doc.Entries {
 		for _, a := range e.Attributes {
@@ -55,7 +55,7 @@ func (p Partials) Output(member string, o terraform.OutputChange) []Line {
 	return p.Attribute(changeset.Entry{Member: member, Address: "output." + o.Name}, o.Attribute())
 }
 
-// Arguments shows those of an action on one line.
+// Arguments returns the arguments of a Terraform action on one line.
 func Arguments(action terraform.Action) string {
 	var parts []string
 	for _, argument := range action.Arguments {

@@ -36,7 +36,8 @@ func (at place) remarking(text string) place {
 
 func label(key string) string { return quoteJSON(redact.Text(key)) + ": " }
 
-// labelled omits the colon before a list of references to secrets. Redacting the line again would take its bracket for a secret.
+// labelled joins a label and its value. It omits the colon between a secret name and a list, because a second redaction of
+// the line would take the opening bracket for a secret.
 func labelled(label, text string) string {
 	if strings.HasPrefix(text, "[") && text != "[]" && redact.SecretName(label) {
 		return strings.TrimSuffix(label, ": ") + " " + text

@@ -14,8 +14,8 @@ import (
 // generated matches the attributes that providers derive from an object's name or age.
 var generated = regexp.MustCompile(`^(arn|dns_name|.+_(dns|domain)_name|(creat(e|ed|ion)|last_modified|updated?)_(at|on|date|time(stamp)?))$`)
 
-// isComputed reports whether an attribute is only named, because its new value is not known. A new object has dozens.
-// The old value is shown if it says why the object is replaced.
+// isComputed reports whether to show only an attribute's name, because its new value is unknown until apply. A new object
+// has dozens of these. It is false if the old value explains why the object is replaced.
 func (r Renderer) isComputed(e changeset.Entry, a attribute) bool {
 	if !isTrue(a.Unknown) || a.sensitive {
 		return false
@@ -75,7 +75,8 @@ func (r Renderer) identifying(e changeset.Entry) (values map[string]digest.Value
 	return values, omitted
 }
 
-// namesObject is false for the random ID of a resource that has no object.
+// namesObject reports whether path is the ID or name of a real object. terraform_data and null_resource have only a random
+// ID.
 func namesObject(e changeset.Entry, path string) bool {
 	return (path == "id" || path == "name") && e.Type != "terraform_data" && e.Type != "null_resource"
 }

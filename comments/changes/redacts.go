@@ -36,7 +36,8 @@ func hides(object, unknown digest.Value, key string) bool {
 	return false
 }
 
-// hiddenByName is false for a switch such as http_tokens, and for the list of secrets that a container reads.
+// hiddenByName reports whether a value must be hidden because its name suggests a secret. A switch such as http_tokens is
+// not hidden, nor is the list of references to secrets that a container reads.
 func hiddenByName(name string, v digest.Value) bool {
 	if !redact.SecretName(name) || isSwitch(v) || strings.HasPrefix(name, redact.ActionsClaim) {
 		return false

@@ -10,7 +10,7 @@ import (
 
 const undoes = "undoes a change made outside Terraform"
 
-// reasons are by Terraform's action_reason.
+// reasons has the text to show for each action_reason of a Terraform plan.
 var reasons = map[string]string{
 	"replace_because_tainted":         "it is tainted, as after a failed create",
 	"replace_by_triggers":             "`replace_triggered_by` forces it",
@@ -38,7 +38,7 @@ func (r Renderer) ImportID(e changeset.Entry) (id string, hidden bool) {
 	return c.ImportID, false
 }
 
-// remarks are about the change as a whole.
+// remarks returns the comment lines about a resource's change as a whole, such as why it is replaced.
 func (r Renderer) remarks(e changeset.Entry) (lines []Line) {
 	add := func(text string) { lines = append(lines, Line{Same, "# " + text}) }
 	if r.resource(e).Recreated {

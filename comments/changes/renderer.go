@@ -22,7 +22,7 @@ type Renderer struct {
 	partials Partials
 	details  map[string]report.Details
 	entries  map[key]int
-	// sides has the environments of a [Part], if there are several.
+	// sides has the environments of a [Part], if it has several.
 	sides []side
 }
 
@@ -37,7 +37,8 @@ func NewRenderer(doc *changeset.Document, details map[string]report.Details) Ren
 	return r
 }
 
-// resource returns nothing for another run's change. The total of several runs has the details of only one.
+// resource returns the plan's details for an entry, or the zero value if they may describe another run's change. A
+// document that sums up several runs has the details of only one.
 func (r Renderer) resource(e changeset.Entry) terraform.Resource {
 	found := r.details[e.Member].Resources[e.Address]
 	if e.Deposed != "" || found.Action != e.Action || r.entries[key{member: e.Member, address: e.Address}] > 1 {

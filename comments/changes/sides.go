@@ -14,7 +14,7 @@ type side struct {
 	Renderer
 
 	env string
-	// roots and changes have its own, by those that stand for them.
+	// roots and changes map the combined members and changes of a Part to this environment's own.
 	roots   map[string]string
 	changes map[sideKey]changeset.Entry
 }
@@ -44,7 +44,8 @@ func indented(lines []Line) (all []Line) {
 	return all
 }
 
-// identity shows which object changes. Environments have their own objects, which are named only if they are lost.
+// identity returns the lines that say which object changes. Values that differ between environments are shown only if the
+// object is destroyed or forgotten.
 func (r Renderer) identity(e changeset.Entry) []Line {
 	var envs []string
 	var all []map[string]digest.Value

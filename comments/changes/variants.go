@@ -7,14 +7,14 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 )
 
-// item is one attribute. lines are all of its lines, and shown those within the renderer's limit. brief replaces them if
-// their old value is all that differs between environments.
+// item is one attribute of a change. lines are all of its lines, and shown are the lines within the renderer's limit.
+// brief is shown instead if only the attribute's old value differs between environments.
 type item struct {
 	path                string
 	lines, shown, brief []Line
 }
 
-// version is what one environment has of a change.
+// version has the attributes of a change in one environment.
 type version struct {
 	env   string
 	items []item
@@ -33,7 +33,8 @@ type attributeVariants struct {
 	shown    []Line
 }
 
-// compared compares whole attributes, because they can differ in lines that are not shown.
+// compared returns each attribute's variants across the environments. It compares all lines of an attribute, because
+// environments can differ in lines that are not shown.
 func compared(versions []version) (all []attributeVariants) {
 	var paths []string
 	for _, v := range versions {
@@ -64,7 +65,8 @@ func differ(versions []version) bool {
 	return slices.ContainsFunc(compared(versions), func(a attributeVariants) bool { return !a.same })
 }
 
-// merged returns the attributes that are the same in all versions, and then the others.
+// merged returns the lines of one change in several environments: first the attributes that are the same in all, and then
+// the others.
 func merged(versions []version, limit int) (lines []Line) {
 	if len(versions) == 1 {
 		for _, it := range versions[0].items {
@@ -193,7 +195,8 @@ func (v variant) labelled(limit int) (lines []Line) {
 // anyEnv stands for the name of each environment in a line that does not change.
 const anyEnv = "<env>"
 
-// sameChange reports whether two lists differ only in the name of their environment, and only in lines that do not change.
+// sameChange reports whether two environments show the same diff. Unchanged lines may differ in the environment's name,
+// and in the count of what is left out.
 func sameChange(a, b []Line, aEnv, bEnv string) bool {
 	return slices.EqualFunc(a, b, func(x, y Line) bool {
 		return x == y || x.Op == Same && y.Op == Same && (isCount(x) && isCount(y) || named(x.Text, aEnv) == named(y.Text, bEnv))
@@ -210,7 +213,8 @@ func named(text, env string) string {
 
 func isCount(l Line) bool { return strings.HasPrefix(strings.TrimSpace(l.Text), "… ") }
 
-// generalized returns lines of an environment that are also true of another one's.
+// generalized rewrites the lines of env that differ from others so that they are true of both environments: it replaces
+// the environment's name, and drops counts.
 func generalized(lines, others []Line, env string) []Line {
 	lines = slices.Clone(lines)
 	for i, l := range lines {

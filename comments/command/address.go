@@ -6,17 +6,17 @@ import (
 	"unicode/utf8"
 )
 
-// address is the words that call us: chant, /chant, @chant and @<app>.
+// address recognises the words that start a command: chant, /chant, @chant and @<app>.
 type address struct{ app string }
 
-// names reports whether a line's first word calls us. Case does not matter:
-// phones capitalise the first word of a line, and accounts fold case.
+// names reports whether a line's first word addresses chant. Case does not matter: phones capitalise the first word of a
+// line, and account names ignore case.
 func (a address) names(word string) bool {
 	return strings.EqualFold(word, "chant") || strings.EqualFold(word, "/chant") || strings.EqualFold(word, "@chant") ||
 		a.app != "" && strings.EqualFold(word, "@"+a.app)
 }
 
-// anywhere is a cheap test that lets almost every comment skip the parser.
+// anywhere reports whether a body mentions chant at all. This cheap test lets almost every comment skip the parser.
 func (a address) anywhere(body string) bool {
 	lower := strings.ToLower(strip(body))
 	return strings.Contains(lower, "chant") ||
@@ -100,7 +100,7 @@ func normalise(body string) string {
 	return strings.ReplaceAll(body, "\r", "\n")
 }
 
-// shorten keeps what is quoted back to a person short.
+// shorten truncates text that a reply quotes back to its author.
 func shorten(s string) string {
 	const limit = 200
 	if utf8.RuneCountInString(s) <= limit {
@@ -117,8 +117,8 @@ func quote(word string) string {
 	return `"` + word + `"`
 }
 
-// misspelt reports whether a word is one slip away from a verb: worth an
-// answer, unlike prose that happens to start with our name.
+// misspelt reports whether a word is one typo away from a verb. Such a line gets an answer, unlike prose that happens to
+// start with "chant".
 func misspelt(word string) bool {
 	for _, v := range verbs {
 		if len(v) > 3 && v != Replace && v != Correct && v != Grant && oneSlip(word, string(v)) { // "chant replaces" starts a sentence

@@ -10,7 +10,7 @@ const (
 	maxDelimiters = 8192 // of "*", "_" and "~" together
 )
 
-// hard reports whether a body is beyond the bounds.
+// hard reports whether a body has too many brackets, delimiters or nesting levels to give to the Markdown parser.
 func hard(body string) bool {
 	if strings.Count(body, "[") > maxBrackets || strings.Count(body, "<") > maxBrackets {
 		return true

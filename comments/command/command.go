@@ -41,9 +41,8 @@ type Command struct {
 	// Op and Gate are both set or both empty; empty means the gate of the place
 	// the comment stands in.
 	Op, Gate string
-	// Plan is what followed --plan, as typed. Digest is zero unless Plan is a
-	// full digest; an approve without one is refused by whoever handles it, with
-	// the line to copy.
+	// Plan is what followed --plan, as typed. Digest is zero unless Plan is a full digest. The handler refuses an approval
+	// without a digest, and replies with the approve line to copy.
 	Plan   string
 	Digest digest.Digest
 	// Sources is the full hash that followed --sources, or "". Any other value leaves Digest zero.
@@ -55,25 +54,25 @@ type Command struct {
 	Raw     string // the line as typed, without surrounding space and HTML comments
 	// Env is set by the commands about an environment, and Reason by a freeze, an unfreeze or an approval.
 	Env, Reason string
-	// Root is the one to correct or to replace resources in, or whose state lock has LockID.
+	// Root is the root to correct, to replace resources in, or to unlock. LockID is the ID of its state lock.
 	Root, LockID string
-	// Args has the Names, one a line, so that a Command stays comparable.
+	// Args has the list that Names returns, joined by newlines so that a Command stays comparable.
 	Args string
-	// Finding is the one to waive.
+	// Finding is the ID of the policy finding to waive.
 	Finding string
-	// Entry names the credentials to grant, to the root whose ID is in Mark.
+	// Entry names the credentials to grant. Mark then has the ID of the root that gets them.
 	Entry string
 }
 
-// Near is a line that looks like a command and is not run. Raw is foreign text:
-// show it only made inert.
+// Near is a line of a comment that looks like a command but is not run. Raw is untrusted text: escape it before showing
+// it.
 type Near struct {
 	Line int
 	Raw  string
 	Why  string // one sentence for the person, ours, with foreign words in quotes
 }
 
-// Parsed is what a body holds, each list in line order.
+// Parsed has the commands and the near misses in a comment's body, each in line order.
 type Parsed struct {
 	Commands []Command
 	Near     []Near
@@ -150,7 +149,8 @@ func (p *Parsed) add(l line, a address) {
 // untilReason matches a command that takes a reason, up to that flag.
 var untilReason = regexp.MustCompile(`^\s*\S+\s+(?i:freeze|unfreeze|approve|waive)\s(?:.*\s)?--reason[\s=]`)
 
-// formatsOnlyItsReason reports whether all that a line asks for is in plain text. A reason is only quoted later.
+// formatsOnlyItsReason reports whether a line's only Markdown formatting is in the text after --reason. That is harmless,
+// because a reason is only quoted later.
 func formatsOnlyItsReason(l line) bool {
 	return l.where == inFormatted && untilReason.MatchString(l.plainStart)
 }
@@ -168,8 +168,8 @@ func (p *Parsed) near(l line, why string) {
 	}
 }
 
-// readVerb returns the verb of an addressed line; both results empty means that
-// the line only happens to start with our name.
+// readVerb returns the verb of a line that addresses chant, or else why it is not a command. Both results are empty if the
+// line is prose that happens to start with "chant".
 func readVerb(words []string) (verb Verb, why string) {
 	slash := strings.HasPrefix(words[0], "/")
 	if len(words) == 1 {

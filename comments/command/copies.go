@@ -30,8 +30,8 @@ var ownText = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 	`(is right|you mean|is safe|of them), comment:`,
 }, "|"), " ", `[\s\p{Zs}*]+`))
 
-// copyStart returns the first line of chant's own text, among the quoted lines or among
-// the others. Without any it returns a number above every line's.
+// copyStart returns the number of the line where a copy of chant's own text starts, or math.MaxInt if there is none. It
+// searches either the quoted or the unquoted lines.
 func copyStart(all []line, quoted bool) int {
 	var text strings.Builder
 	var numbers []int
@@ -74,8 +74,8 @@ func headerStart(all []line) int {
 	return math.MaxInt
 }
 
-// addAll reads the lines that the author wrote. A copy without quote marks has no visible
-// end, so nothing below its start is run.
+// addAll parses the lines that the comment's author wrote, and skips copies of chant's own text. A copy without quote
+// marks has no visible end, so nothing below its start is run.
 func (p *Parsed) addAll(all []line, a address) {
 	unmarked, quoted := min(copyStart(all, false), headerStart(all)), copyStart(all, true)
 	var copied *line

@@ -69,7 +69,7 @@ func (c *collector) visit(node ast.Node, entering bool) (ast.WalkStatus, error) 
 	return ast.WalkContinue, nil
 }
 
-// markQuoted marks the lines that a block added, if it is inside a quote.
+// markQuoted marks the collected lines from index from onwards as quoted, if n is inside a block quote.
 func (c *collector) markQuoted(n ast.Node, from int) {
 	for n != nil && n.Kind() != ast.KindBlockquote {
 		n = n.Parent()
@@ -180,7 +180,7 @@ func (c *collector) row(n ast.Node) {
 	}
 }
 
-// container names what a block stands in, "" for the body itself.
+// container returns a phrase for where a block is, such as "in a list", or "" at the top level of the body.
 func container(n ast.Node) string {
 	if n.Kind() == ast.KindHeading {
 		return "in a heading"

@@ -40,7 +40,7 @@ func (c *Command) readFreeze(args []string) (why string) {
 	return ""
 }
 
-// isFlag includes the dashes that phones make of two hyphens.
+// isFlag reports whether a word starts with a hyphen, or with a dash that phones make of two hyphens.
 func isFlag(word string) bool { return strings.IndexAny(word, "-–—") == 0 }
 
 const (

@@ -43,7 +43,7 @@ func (in Input) whyUnknown() string {
 	return text + " Then comment `chant plan`."
 }
 
-// authorsBlock returns the x-bot.authors block that maps the addresses which the note names to an account.
+// authorsBlock returns an x-bot.authors setting to paste, which maps the first five email addresses to an account.
 func authorsBlock(addresses []string, account string) string {
 	var entries []string
 	for _, address := range addresses[:min(len(addresses), 5)] {

@@ -17,7 +17,7 @@ func ApproveLine(op, gate string, d digest.Digest) string {
 	return report.Line{Op: op, Gate: gate, Digest: d}.Comment()
 }
 
-// AskedFor is the gate and the digest of AskedLine.
+// AskedFor returns the op, the gate and the digest of the approve line that AskedLine returns.
 func AskedFor(in Input) (op, gate string, d digest.Digest, ok bool) {
 	line, ok := AskedLine(in)
 	return line.Op, line.Gate, line.Digest, ok
@@ -124,11 +124,11 @@ func approvedLine(r report.Report) string {
 	return fmt.Sprintf("Approved by %s. To revoke, comment %s.\n", nameList(people(r.Approval.ApprovedBy), 10), Inline(strings.TrimSpace(revoke)))
 }
 
-// exactly describes what the approve line of the whole plan approves.
+// exactly is the note's phrase for what an approval of the whole plan accepts.
 const exactly = "exactly this plan"
 
-// toApprove shows an approve line, who may use it and what happens next, or nothing if nobody can. The offer's plan is
-// shown above it.
+// toApprove returns an approve line, who may use it and what happens next. If nobody can approve, it returns the commands
+// of waiveRules, if any. The caller shows the offer's plan above it.
 func (in Input) toApprove(what string, o Offer) string {
 	line := o.line
 	if in.Progress != "" {
@@ -200,7 +200,7 @@ func (in Input) afterApproval(o Offer) string {
 	return " " + Text(in.Then)
 }
 
-// signed adds to an offer's line what a signer's shell needs.
+// signed returns the offer with the flags that `chant approve` needs to sign the approval in a terminal.
 func (in Input) signed(o Offer) Offer {
 	if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
 		o.line.Head = r.Head
@@ -215,7 +215,7 @@ func (in Input) signed(o Offer) Offer {
 	return o
 }
 
-// placeholder shows the form of an account on the note's forge.
+// placeholder returns "<you>" in the form of an account on the note's forge.
 func (in Input) placeholder() string {
 	if in.Forge.Host == "" {
 		return "<you>"
@@ -275,7 +275,7 @@ func (in Input) whyNobody() string {
 	return ""
 }
 
-// tooFew reports whether fewer than a quorum of the listed approvers remain without the authors and others.
+// tooFew reports whether the listed approvers cannot make a quorum once the authors and the people in others are excluded.
 func (a Ask) tooFew(others []string) bool {
 	left := slices.DeleteFunc(slices.Clone(a.Approvers), func(who string) bool { return slices.Contains(a.Excluded, who) || slices.Contains(others, who) })
 	hasTeam := slices.ContainsFunc(left, func(who string) bool { return strings.Contains(who, "/") }) // whose members are not looked up

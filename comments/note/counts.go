@@ -125,7 +125,7 @@ func changed(r report.Report) string {
 	return fmt.Sprintf("%d of %s", len(with), plural(len(r.Members), unit(r.ChangeSet)))
 }
 
-// waits says that a number of members wait for an output.
+// waits returns the phrase that says how many members wait for an upstream output.
 func waits(members int) string {
 	if members == 1 {
 		return "waits for a value"

@@ -45,8 +45,8 @@ func riskNames(r report.Report) nameSet {
 	return nonEmpty(checks, volatile, actions, driftNames(r))
 }
 
-// otherNames are the changes that the table's counts leave out. New outputs break no reader, so
-// they appear only with the folded values.
+// otherNames lists the changes that the table's counts leave out: removed or changed outputs, moves and imports. New
+// outputs break no dependent, so they appear only with the folded values.
 func otherNames(r report.Report) nameSet {
 	removed := namedKind{verb: "remove output", noun: "outputs to remove"}
 	updated := namedKind{verb: "change output", noun: "outputs to change"}
@@ -100,8 +100,8 @@ func driftNames(r report.Report) namedKind {
 	return undone
 }
 
-// topStateChanges returns the notices about states that are shown above the plan. Any others are listed with the
-// warnings.
+// topStateChanges returns the first ten notices about changes to Terraform states, which go above the plan. The rest are
+// listed with the warnings.
 func topStateChanges(r report.Report) []string { return r.StateChanges[:min(len(r.StateChanges), 10)] }
 
 func stateNotices(r report.Report) (out []string) {
@@ -143,7 +143,8 @@ func warningRows(r report.Report, runURL string) rowSet {
 	return set
 }
 
-// detailLists renders the other changes and the warnings. With no room, the counts line remains.
+// detailLists renders the lists of output changes, moves, imports, policy findings and warnings. It returns "" if they do
+// not fit the budget; the line of counts still mentions them.
 func detailLists(r report.Report, budget int, runURL string) string {
 	text := findingRows(r, runURL).render(budget / 2)
 	text += warningRows(r, runURL).render((budget - length(text)) / 2)
@@ -156,7 +157,8 @@ func detailLists(r report.Report, budget int, runURL string) string {
 	return text
 }
 
-// detailCounts are the parts of the counts line that come from details.
+// detailCounts returns the counts of undone drift, moves, output changes, failed checks, warnings and volatile patterns,
+// as phrases for the line of counts.
 func detailCounts(r report.Report) []string {
 	var outputs, moves, checks, volatile int
 	for _, d := range r.Details {

@@ -34,7 +34,8 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 	return diffOfPart(partOf(doc, details), budget)
 }
 
-// diffOfPart returns the whole change if it is small, else its resources if those are few.
+// diffOfPart returns a diff with all values if that is small. Otherwise it returns only the titles of the changed
+// resources, or an empty diff if there are many.
 func diffOfPart(part changes.Part, budget int) diff {
 	doc := part.Document
 	if doc == nil {
@@ -105,7 +106,8 @@ func fenced(lines map[string][]string, budget int) (d diff, fits bool) {
 	return d, lines != nil
 }
 
-// rest returns the folded parts of a plan that d does not show. list is the part with the resources' names.
+// rest returns the folded parts that show what d leaves out: list has the resources' names, and values their attributes
+// and outputs.
 func (d diff) rest(list []foldedPart, values ...foldedPart) []foldedPart {
 	switch {
 	case d.text == "":

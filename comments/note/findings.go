@@ -44,7 +44,8 @@ func findingRows(r report.Report, runURL string) rowSet {
 	return set
 }
 
-// withNeeds marks the denials of the plan at a root's gate as waived, if the gate misses no waiver of their policy.
+// withNeeds returns the plan of a root's gate with each policy denial marked as waived, unless missing still has a waiver
+// for that policy and member.
 func withNeeds(plan report.Report, missing []gate.Need) report.Report {
 	for member, d := range plan.Details {
 		for _, f := range d.Findings {
@@ -56,8 +57,8 @@ func withNeeds(plan report.Report, missing []gate.Need) report.Report {
 	return plan
 }
 
-// waived reports whether a denial has been waived. It relies on a denied plan being neither approved nor applied
-// without its waivers.
+// waived reports whether a policy's denial of a member has been waived. If an apply's report lists no needs, an applied
+// member counts as waived, because it could not have applied otherwise.
 func waived(r report.Report, member string, f terraform.Finding) bool {
 	if r.Stage != report.Plan && r.Approval.Needs == nil {
 		return slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == member && m.Status == report.MemberApplied })

@@ -22,7 +22,7 @@ type foldedPart struct {
 	block   func(i int) string
 }
 
-// fit writes the parts in order until the budget is used up. notice counts the blocks from the first that does not fit.
+// fit writes the folded parts in order until a block exceeds the budget. notice says how many blocks were left out.
 func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	var b strings.Builder
 	var left []string

@@ -62,7 +62,8 @@ func (in Input) notForUnplanned() string {
 	return " An approval now does not count for " + nameList(in.Unplanned, 5) + ", where there is no plan to approve."
 }
 
-// nextStep says what to do. A failed or blocked apply says so in its message.
+// nextStep returns the sentence that tells the reader what to do next. It is "" for a failed or blocked apply, whose
+// message says that.
 func nextStep(in Input) string {
 	r, next := in.Report, ""
 	switch _, asks := AskedLine(in); {
@@ -192,7 +193,7 @@ func refusedVerdict(in Input) string {
 	return "refused"
 }
 
-// waitsAt names the first gate a started apply waits at.
+// waitsAt returns the heading's words for what a started apply waits for, such as an approval at its first closed gate.
 func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); a.round.Roots {
 		return wanted(in) + " for " + nameList(in.deniedOr(waitingRoots(in.Report)), 3)
@@ -255,7 +256,7 @@ func by(in Input) string {
 	return ""
 }
 
-// under names the users whose approvals let an apply run.
+// under returns the end of a heading that says whose approvals let an apply run, such as ", approved by alice".
 func under(r report.Report) string {
 	switch who := approvers(r); {
 	case len(who) > 0:

@@ -64,7 +64,7 @@ func heldLine(in Input) string {
 	return heldStart + strings.Join(parts, "; ") + ". " + then + "\n"
 }
 
-// subjects names some roots as the subject of a verb in the singular.
+// subjects returns "ROOT " or "each of ROOTS ", so that a verb in the singular can follow.
 func subjects(roots []string) string {
 	if len(roots) > 1 {
 		return "each of " + nameList(roots, 5) + " "

@@ -122,7 +122,7 @@ var (
 	number = regexp.MustCompile(`^\d{1,6}[,;]?$`)
 	// quotedWord matches a name or command that a message has put in backquotes. The code span replaces them.
 	quotedWord = regexp.MustCompile("^`([^`]+)`([.,;:]?)$")
-	// special matches letters that a forge turns into a link: a commit ID without digits, and www.
+	// special matches plain letters that a forge would turn into a link: a commit ID without digits, or "www".
 	special = regexp.MustCompile(`(?i)[a-f]{7,}|www`)
 )
 

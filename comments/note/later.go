@@ -51,7 +51,8 @@ func (in Input) wholeAskedAt(gate string) (report.Report, bool) {
 // askedRoom bounds the unfolded diff of a round or a wave, in code points.
 const askedRoom = 4000
 
-// block says why something was planned again, names all that the new plan destroys or runs, and gives the approve line.
+// block returns the note's section for a waiting round or wave: why it was planned again, all that the new plan destroys
+// or runs, and the approve line.
 func (a asked) block(in Input) string {
 	if a.round.Roots {
 		return ""
@@ -142,7 +143,8 @@ func reads(r report.Round) string {
 	return b.String()
 }
 
-// was shows a value in the first plan and now. For a sensitive one it says only that it has changed.
+// was describes an upstream output's value in the first plan and now. For a sensitive value it says only that it has
+// changed.
 func was(read report.Read) string {
 	if read.Planned == run.NotKnown && read.Now == run.NotKnown { // it waited for resources, which have no value
 		return "it could not be planned before that had applied"

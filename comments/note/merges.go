@@ -18,7 +18,8 @@ func (in Input) carries(g *report.Green) string {
 	return "Includes " + in.mergeList(g.Merges) + "."
 }
 
-// includes names the unapplied merges in a pull request's plan, and those that still need an approver.
+// includes returns sentences that name the unapplied merges in a pull request's plan, and say which of them still need an
+// approver.
 func (in Input) includes() []string {
 	a, quorum := in.Report.Approval, in.Ask.MinApprovals
 	merges := a.Includes
@@ -41,7 +42,7 @@ func (in Input) includes() []string {
 	return lines
 }
 
-// alsoApproved is a paragraph that names the other merges that a line approves, or "".
+// alsoApproved returns a paragraph that names the other merges that an approve line also approves, or "".
 func (in Input) alsoApproved(line report.Line) string {
 	merges := in.Story.AlsoApproved[line.Gate]
 	if len(merges) == 0 {

@@ -14,7 +14,8 @@ import (
 type named struct {
 	member, name, extra    string
 	plainMember, plainName string // for pages
-	// part identifies the change or, for code, the block that runs it. from names the merges that it is from.
+	// part identifies the change or, for code, the resource block that runs it. from names the merges that the change
+	// comes from.
 	part Part
 	code bool
 	from string
@@ -203,8 +204,8 @@ func blankAfter(s string) string {
 	return "\n"
 }
 
-// shares divides the room: smallest kinds first, each at most an even part of
-// what is left.
+// shares divides the budget among the kinds of names. Kinds with fewer names go first, and each gets at most an even share
+// of what is left.
 func (set nameSet) shares(budget int) []int {
 	order := make([]int, len(set))
 	for i := range order {

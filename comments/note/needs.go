@@ -31,7 +31,7 @@ func needsOf(needs []gate.Need, roots []string) []gate.Need {
 	return slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return !slices.Contains(roots, n.Member) })
 }
 
-// deniedOr returns the pull request's own members that a policy denies or, if there are none, others.
+// deniedOr returns the pull request's own members that a policy denies. If there are none, it returns the argument.
 func (in Input) deniedOr(others []string) (members []string) {
 	for _, n := range in.Story.ownNeeds(in.unmet()) {
 		if n.Denied {
@@ -49,14 +49,14 @@ func (in Input) hasQuorum() bool { return lacksOnlyNeeds(in.Report.Approval.Code
 
 func lacksOnlyNeeds(code gate.Code) bool { return code == gate.CodeNoOwner || code == gate.CodeDenied }
 
-// hasQuorumAt is hasQuorum for one gate of an apply.
+// hasQuorumAt is like hasQuorum, for the named gate of an apply.
 func (in Input) hasQuorumAt(name string) bool {
 	return in.hasQuorum() ||
 		slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == name && lacksOnlyNeeds(r.Code) }) ||
 		slices.ContainsFunc(in.Report.Waves, func(w report.Wave) bool { return w.Gate == name && lacksOnlyNeeds(w.Code) })
 }
 
-// hasQuorumFor reports that a root has its approvals at some gate.
+// hasQuorumFor reports whether some gate of a root has enough approvals, and lacks only owners or waivers.
 func (in Input) hasQuorumFor(root string) bool {
 	first, _ := waitingAt(in.Report)
 	return (!first.round.Roots && in.hasQuorumAt(first.line.Gate)) ||
@@ -159,7 +159,7 @@ func (in Input) otherCause(n gate.Need) string {
 	return "The cause may be " + in.mergeNames(merges) + " in the same root. If so, merge only after that has applied: the denial then ends by itself.\n\n"
 }
 
-// lacksOnlyInherited reports that the approvals so far cover all but inherited roots.
+// lacksOnlyInherited reports whether the approvals so far cover every root except those inherited from other merges.
 func (in Input) lacksOnlyInherited() bool {
 	a := in.Report.Approval
 	return a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && !slices.ContainsFunc(a.Uncovered, func(c report.Cover) bool { return !in.Story.inheritsRoot(c.Member) })
@@ -181,7 +181,8 @@ type storedNeed struct {
 	Inherited bool `json:"inherited,omitempty"`
 }
 
-// needsLine is a hidden line with the plan's owners and waivers, for later CI jobs that do not have the plan.
+// needsLine returns a hidden line of the note that stores the owners and waivers that the plan needs, for later CI jobs
+// that do not have the plan.
 func (in Input) needsLine() string {
 	var needs []storedNeed
 	for _, n := range in.Report.Approval.Needs {

@@ -94,7 +94,7 @@ type Input struct {
 	Warnings     []string  // one sentence each
 	NotIsolated  bool      // plans run without a wall around them
 	Earlier      []Earlier // newest first
-	// Asked are the plans at the gates of an apply. Each is shown beside its line.
+	// Asked are the plans that wait at the gates of an apply. Each is shown beside its approve line.
 	Asked []Asked
 	Story Story
 	// Objectors have requested changes in a review.
@@ -105,10 +105,10 @@ type Input struct {
 	whole  *report.Report // with the inherited changes
 	byJob  bool           // a later job may replace the approval
 	repair bool           // the apply has no merges
-	// combined is set if it is one environment of a combined note.
+	// combined is set if this input is one environment of a note that combines several.
 	combined bool
 
-	// earlierOwners is awaitsEarlierOwners for a note that is restated without its plan.
+	// earlierOwners stores the result of awaitsEarlierOwners, for a note that is updated without its plan.
 	earlierOwners bool
 }
 
@@ -120,9 +120,9 @@ type Asked struct {
 	Details  map[string]report.Details
 	// Excluded replaces Ask.Excluded at the gate of one root.
 	Excluded []string
-	// Merges replaces Ask.Merges there.
+	// Merges replaces Ask.Merges at the gate of one root.
 	Merges []cover.Included
-	// Origins says which merge each of its changes is from.
+	// Origins says which merge each of the plan's changes comes from.
 	Origins Origins
 }
 
@@ -135,13 +135,13 @@ type Ask struct {
 	Unenforced   []string // declared settings this version cannot enforce: nothing is approved under them
 	// SignFlags is report.SignFlags at a gate that counts only signed approvals.
 	SignFlags string
-	// Unknown are the authors' addresses that belong to no known account.
+	// Unknown are the authors' email addresses that belong to no known account.
 	Unknown []string
-	// DeclaredIn is the file that can map those addresses. Empty is chant.workspace.json.
+	// DeclaredIn is the file in which those email addresses can be mapped to accounts. Empty means chant.workspace.json.
 	DeclaredIn string
 	// Deadlock reports that an unapproved change of the approvers has left too few of them.
 	Deadlock bool
-	// Merges each need approvers who did not write them.
+	// Merges are the merges in the plan that each need approvers who did not write them.
 	Merges []cover.Included
 	// Missing are the owners and waivers that an apply waits for.
 	Missing []gate.Need
@@ -149,11 +149,11 @@ type Ask struct {
 	Reviewers []string
 	// Absent are the listed logins and org/teams that do not exist. They are not mentioned.
 	Absent []string
-	// Central are the central rules that apply. The other fields already include what they require.
+	// Central are the server's rules for this gate. The other fields already include what they require.
 	Central []project.CentralRule
 }
 
-// Earlier is a plan this one replaced.
+// Earlier is an older plan of the pull request, which the current plan replaced.
 type Earlier struct {
 	Digest   digest.Digest
 	Head     string

@@ -19,7 +19,7 @@ type Offer struct {
 	origins Origins
 }
 
-// NewOffer returns the offer of a line. plan has no Document if the gate binds no plan.
+// NewOffer returns the offer of an approve line and its plan. plan has no Document if the gate is not tied to a plan.
 func NewOffer(line report.Line, plan Asked) Offer {
 	return Offer{line: line, plan: plan.report(), origins: plan.Origins}
 }
@@ -34,7 +34,7 @@ func AskedOffer(in Input) (_ Offer, ok bool) {
 	return o, true
 }
 
-// PlanOf returns the whole plan of a note's report, for an offer with another line.
+// PlanOf returns the whole plan of a note's report, for a caller that passes its own approve line to [NewOffer].
 func PlanOf(in Input) Asked {
 	r := in.wholeReport()
 	return Asked{Gate: r.Gate, Document: r.ChangeSet, RunsCode: r.RunsCode, Details: r.Details, Origins: in.origins()}
@@ -68,7 +68,7 @@ func (a Asked) report() report.Report {
 	return r
 }
 
-// Comment returns the line for a comment or a review.
+// Comment returns the approve line as it is written in a comment or a review.
 func (o Offer) Comment() string {
 	if o.line.Digest.IsZero() {
 		return ""
@@ -76,7 +76,7 @@ func (o Offer) Comment() string {
 	return o.line.Comment() + o.reason()
 }
 
-// Command returns the line for a shell.
+// Command returns the approve line as a shell command.
 func (o Offer) Command() string { return o.line.Command() + o.reason() }
 
 func (o Offer) reason() string {
@@ -86,7 +86,7 @@ func (o Offer) reason() string {
 	return ""
 }
 
-// waiver turns one of the offer's lines into the one that waives a finding.
+// waiver turns an approve line into the command that waives a policy finding.
 func waiver(line, finding string) string {
 	return strings.Replace(line, "approve", "waive "+finding, 1)
 }
@@ -103,7 +103,8 @@ func (o Offer) Highlights() []Highlight {
 // Text returns the Highlights as lines for a terminal that shows the plan too.
 func (o Offer) Text() []string { return plainLines(o.Highlights()) }
 
-// Contents is Text with every other change, for a line that has no plan beside it.
+// Contents is like Text, but also lists every other change, such as creates and updates. It is for an approve line that is
+// shown without its plan.
 func (o Offer) Contents() []string { return plainLines(highlights(o.everyName())) }
 
 func (o Offer) everyName() nameSet {
@@ -136,7 +137,7 @@ func plainLines(all []Highlight) (lines []string) {
 	return lines
 }
 
-// Summary returns the first Contents as a sentence of plain text, or "" if there are none.
+// Summary returns the first 20 lines of Contents as one sentence of plain text, or "" if there are none.
 func (o Offer) Summary() string {
 	const shown = 20
 	lines := o.Contents()
@@ -155,8 +156,8 @@ func (o Offer) names(room int, planURL string) string {
 	return o.withOrigins(slices.Concat(lossNames(o.plan), codeNames(o.plan))).render(room, planURL)
 }
 
-// besideLine shows all that the line approves, for a comment that offers it. The pull request's note may show
-// only a part of that plan.
+// besideLine shows everything that the approve line approves, for a comment that offers the line. The pull request's note
+// may show only a part of that plan.
 func (o Offer) besideLine(planURL string) string {
 	const shownRoots = 20
 	if len(o.plan.Members) == 0 {
@@ -178,7 +179,8 @@ func (o Offer) besideLine(planURL string) string {
 	return strings.TrimRight(text, "\n") + "\n"
 }
 
-// inComment is names for a comment that points to the note, after a line that introduces them.
+// inComment returns "The plan includes:" and what the plan destroys and runs, for a comment that points to the note. It is
+// "" if there is nothing to list.
 func (o Offer) inComment(planURL string) string {
 	names := o.names(askedRoom, planURL)
 	if names == "" {

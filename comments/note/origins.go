@@ -49,7 +49,7 @@ func (o Origins) of(part Part) []report.Merge {
 	return o.Parts[Part{Root: part.Root}]
 }
 
-// describe names some merges, each with why it would not apply by itself.
+// describe names some merges, each with the reason, if any, why it would not apply by itself.
 func (o Origins) describe(merges []report.Merge) string {
 	const shown = 5
 	var names []string

@@ -18,10 +18,10 @@ import (
 // Part is a change or a root in a plan.
 type Part = report.Part
 
-// Story narrows a note to one pull request.
+// Story separates a pull request's own changes from those of other merges, so that its note can focus on them.
 type Story struct {
-	// Inherited has the parts of the plans that are from other merges. The note shows them only beside a
-	// line that approves them.
+	// Inherited has the parts of the plans that come from other merges. The note shows them only beside an approve line
+	// that approves them.
 	Inherited map[Part][]report.Merge
 	// Blockers are the roots of other merges that the pull request waits for. OnlyBlocked reports that it
 	// waits for nothing else.
@@ -35,7 +35,7 @@ type Story struct {
 	Merged, Final bool
 }
 
-// Blocker is a root of other merges that has stopped.
+// Blocker is a stopped root that has changes of other merges, and that the pull request waits for.
 type Blocker struct {
 	Root   string
 	Merges []report.Merge
@@ -59,7 +59,7 @@ func (s Story) inherits(e changeset.Entry) bool {
 	return found || s.inheritsRoot(e.Member)
 }
 
-// Own returns a report without what is inherited.
+// Own returns the report without the changes that are inherited from other merges.
 func (s Story) Own(r report.Report) report.Report {
 	if len(s.Inherited) == 0 {
 		return r
@@ -118,8 +118,8 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 	return plans
 }
 
-// partsOf returns the report with only the parts that pass has. A root's details are kept only if the root as a whole
-// passes.
+// partsOf returns the report with only the roots and changes for which has returns true. Most of a root's details are kept
+// only if has accepts the whole root.
 func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) report.Report {
 	hasEntry := func(e changeset.Entry) bool { return has(Part{Root: e.Member}) || has(report.PartOf(e)) }
 	roots := map[string]bool{}
@@ -153,7 +153,8 @@ func (in Input) mergeNames(merges []report.Merge) string {
 	return Origins{forge: in.Forge.Kind}.describe(merges)
 }
 
-// inheritedMain returns the inherited changes of the main plan, if the note offers its line or has offered it.
+// inheritedMain returns the changes of other merges in the main plan, if the note offers that plan's approve line or has
+// offered it.
 func (in Input) inheritedMain() []inheritedPlan {
 	if in.whole == nil || in.Progress != "" || in.Report.Stage == report.Apply && !needsApproval(in) {
 		return nil
@@ -212,7 +213,8 @@ func (p inheritedPlan) line() string {
 	return "**Inherited from " + p.from + "**, and approved with this plan: " + countsLine(p.Report) + "\n"
 }
 
-// inheritedBlock shows inherited changes in a room of code points. It returns the rest as folded parts.
+// inheritedBlock shows the changes of other merges in at most room code points. It returns what does not fit as folded
+// parts.
 func inheritedBlock(plans []inheritedPlan, room int, runURL string) (text string, folded []foldedPart) {
 	for i, p := range plans {
 		share := (room - length(text)) / (len(plans) - i)

@@ -75,7 +75,7 @@ func (t *tally) cell() string {
 	return strings.Join(parts, "; ")
 }
 
-// waves is a row for each gated wave.
+// waves returns a table with a row for each wave that has a gate.
 func waves(in Input) string {
 	r := in.Report
 	if len(r.Waves) == 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// PullMarker is the first line of a combined note. No environment can have its name.
+// PullMarker is the first line of a combined note. It has "*" where other notes name their environment, which is not a
+// valid name.
 const PullMarker = "<!-- chant-pr:* -->"
 
 // Pull is everything that the combined note of a pull request shows.
@@ -24,7 +25,8 @@ type Pull struct {
 	Warnings []string
 }
 
-// Place is one environment and project. Its Input may have only their names, if nothing but the Row is known.
+// Place is one environment of one workspace project in a combined note. If only its Row is known, its Input has just the
+// names of the two.
 type Place struct {
 	Input
 
@@ -84,7 +86,8 @@ func ShortPull(p Pull, limit int) string {
 	return PullMarker
 }
 
-// prepared puts each environment after those that apply first, and leaves out unaffected places that would crowd the table.
+// prepared returns the pull request with each environment after those that apply before it, and without unaffected places
+// that would crowd the table.
 func (p Pull) prepared() Pull {
 	const few = 6
 	crowded := len(p.Places) > few

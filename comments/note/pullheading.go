@@ -18,7 +18,7 @@ func PullSummary(p Pull) string {
 	if len(lead) == 0 || lead[0].Row.Phase == PhaseUnchanged {
 		return "nothing to plan"
 	}
-	// An approval would not count for them, so a status must not ask for one.
+	// An approval would not count in environments that are not planned yet, so the status must not ask for one.
 	unplanned := p.where(func(at Place) bool {
 		return at.Progress != "" && slices.Contains(lead[0].Unplanned, path.Join(at.Report.Env, at.Report.Member))
 	})
@@ -32,7 +32,7 @@ func PullSummary(p Pull) string {
 	return cut(unmarked(summary))
 }
 
-// lead returns the places in the phase that the heading leads with.
+// lead returns the places that the heading is about: those in the most urgent phase.
 func (p Pull) lead() []Place {
 	for _, phase := range phases {
 		if places := p.in(phase); len(places) > 0 {
@@ -145,7 +145,7 @@ func (p Pull) openRemark(lead []Place) string {
 	return ""
 }
 
-// soOthersWait names the environments that wait for some places.
+// soOthersWait returns a clause such as ", so prod waits" for the environments that wait for one of causes, or "".
 func (p Pull) soOthersWait(causes []Place) string {
 	behind := p.where(func(at Place) bool {
 		return at.Row.Phase == PhaseBehind && slices.ContainsFunc(causes, func(cause Place) bool { return slices.Contains(p.before(at), cause.Report.Env) })
@@ -159,7 +159,7 @@ func (p Pull) soOthersWait(causes []Place) string {
 	return ", so " + placeNames(behind) + " wait"
 }
 
-// results is the heading once nothing more is to happen.
+// results returns the heading of a finished pull request, such as "applied in dev; superseded in prod".
 func (p Pull) results() string {
 	var parts []string
 	for _, phase := range []Phase{PhaseApplied, PhaseSuperseded} {
@@ -220,7 +220,7 @@ func (p Pull) steps(explained bool) string {
 	return strings.Join(parts, " ")
 }
 
-// withoutStep is the next step if no environment has one of its own.
+// withoutStep returns what to do next if no environment has a step of its own. explained reports that details follow.
 func (p Pull) withoutStep(explained bool) string {
 	stuck := slices.ContainsFunc(p.Places, func(at Place) bool {
 		return at.Row.Phase.NeedsPerson() || at.Row.Phase == PhaseBehind && at.Blocked != ""
@@ -237,7 +237,7 @@ func (p Pull) withoutStep(explained bool) string {
 	case len(ready) == 0:
 		return ""
 	}
-	// Owners of an earlier merge matter most, and then that something applies.
+	// Prefer the next step of an environment that needs the owners of an earlier merge, then of one that applies on merge.
 	for _, matters := range []func(Place) bool{Place.awaitsEarlierOwners, func(at Place) bool { return at.ApplyOnMerge }} {
 		if i := slices.IndexFunc(ready, matters); i >= 0 {
 			return nextStep(ready[i].Input)

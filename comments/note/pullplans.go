@@ -32,14 +32,14 @@ func (p Pull) names() nameSet {
 
 var pastVerbs = map[string]string{"destroy": "destroyed", "replace": "replaced", "forget": "forgot"}
 
-// sharedName is a name that several environments have, each in one root.
+// sharedName is one listed change, such as a destroyed resource, that several environments have, each in one root.
 type sharedName struct {
 	named
 
 	envs, roots []string
 }
 
-// merged joins the equal names of different environments.
+// merged returns the listed changes of all environments, as of returns them, with equal changes joined into one entry.
 func (p Pull) merged(of func(Place) []nameSet) (all nameSet) {
 	type key struct{ verb, name, extra, from string }
 	known := map[key][]*sharedName{}
@@ -92,10 +92,12 @@ func lossRank(verb string) int {
 	return len(losses)
 }
 
-// origin is a workspace project, and the other merges that some of its changes are from.
+// origin identifies a group of changes in the note: their workspace project, and the other merges that they come from, if
+// any.
 type origin struct{ member, from string }
 
-// shownPlans returns the plans that the note shows below its sections. Those at gates are in their sections.
+// shownPlans returns the plans that the note shows below the environments' sections, grouped by origin. Plans that wait at
+// gates are shown in the sections instead.
 func (p Pull) shownPlans() (origins []origin, plans map[origin][]Place) {
 	plans = map[origin][]Place{}
 	for _, at := range p.Places {
@@ -113,7 +115,8 @@ func (p Pull) shownPlans() (origins []origin, plans map[origin][]Place) {
 	return origins, plans
 }
 
-// outsideGates returns the report without the roots whose plan its section shows.
+// outsideGates returns the report without the roots that wait at a gate and whose whole diff the environment's section
+// already shows.
 func (at Place) outsideGates() report.Report {
 	var shown []string
 	for _, gate := range offeredRootGates(at.Report) {
@@ -258,7 +261,7 @@ func (p Pull) history() []foldedPart {
 	return append(p.gateFolds(), parts...)
 }
 
-// gateFolds has what the sections leave out of the plans at their gates.
+// gateFolds returns, as folded parts, what the environments' sections leave out of the plans that wait at gates.
 func (p Pull) gateFolds() (parts []foldedPart) {
 	for _, at := range p.where(func(at Place) bool { return at.Progress == "" && at.Row.Phase != PhaseApplied }) {
 		own, inherited := askedFolds(at.Input)

@@ -55,7 +55,8 @@ func (p Pull) notices(budget int) string {
 	return strings.TrimPrefix(set.render(budget), "\n")
 }
 
-// sections returns those of the places that fit, and the places whose section does not. Those that need a person come first.
+// sections joins the section that of returns for each place, starting with the places that need a person. left are the
+// places whose section does not fit the budget.
 func (p Pull) sections(budget int, of func(Place) (text string, titled bool)) (all string, left []Place) {
 	places := slices.Clone(p.Places)
 	slices.SortStableFunc(places, func(a, b Place) int { return one(b.Row.Phase.NeedsPerson()) - one(a.Row.Phase.NeedsPerson()) })
@@ -158,7 +159,7 @@ func (in Input) denials() string {
 	return text.String()
 }
 
-// listsLine reports that a combined note has the plan's line among those of the other environments.
+// listsLine reports whether a combined note lists this plan's approve line together with those of the other environments.
 func (in Input) listsLine() bool {
 	return in.combined && in.Report.Stage == report.Plan && in.Ask.SignFlags == ""
 }

@@ -79,7 +79,8 @@ type Refused struct {
 	Given    digest.Digest // the digest the person named
 	Now      digest.Digest // the plan that waits
 	Sources  string        // hash of that plan's sources
-	// Plan is shown beside its line. If it has no Document, the reply refers to the note instead.
+	// Plan is shown beside the approve line that the reply offers. If it has no Document, the reply refers to the note
+	// instead.
 	Plan     *Asked
 	Head     string // full sha to plan, ForkNeedsHead
 	RunURL   string
@@ -96,7 +97,8 @@ type Refused struct {
 	Env string
 	// ByReview reports that a new approving review would count.
 	ByReview bool
-	// Overtaken reports that the pull request was merged before the comment was read, so its own line is of no use.
+	// Overtaken reports that the pull request was merged before the comment was read, so the pull request's approve line
+	// no longer works.
 	Overtaken bool
 }
 
@@ -212,13 +214,13 @@ func (r Refused) offer() Offer {
 	return o
 }
 
-// afterMerge reports whether the gate is an apply's.
+// afterMerge reports whether the command was for the gate of an apply, and not of an open pull request.
 func (r Refused) afterMerge() bool {
 	_, _, ofPull := project.PullOf(r.Op)
 	return r.Op != "" && !ofPull
 }
 
-// explain gives the first sentence and the next step.
+// explain returns the reply's first sentence, which says what was refused and why, and the next step.
 func (r Refused) explain() (what, next string) {
 	now := "the plan now is " + shortDigest(r.Now.Short())
 	switch r.Kind {
@@ -275,8 +277,8 @@ func (r Refused) explain() (what, next string) {
 	return r.explainSystem()
 }
 
-// explainOvertaken is explain for a pull request that has been merged meanwhile. It keeps the reason, and replaces a
-// next step that needs an open one.
+// explainOvertaken is like explain, for a pull request that has been merged meanwhile. It keeps the reason, but replaces
+// the next step, which would need an open pull request.
 func (r Refused) explainOvertaken(reason string) (what, next string) {
 	if r.Kind == NothingWaits {
 		reason = "Not counted: chant read this comment after the merge, and has no plan from before the merge that it can count for."

@@ -6,13 +6,13 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// RepairResult is a repair after one of its runs.
+// RepairResult is the state of a repair, such as a drift correction, after one of its runs.
 type RepairResult struct {
 	record.Repair
 
-	// Problem is why it failed, unless the report says so.
+	// Problem is why the repair failed, unless the report says so.
 	Problem string
-	// Behind are the dependents that it leaves out, because they have merges to apply.
+	// Behind are the dependent roots that the repair leaves out, because they have merges to apply.
 	Behind []string
 }
 

@@ -31,8 +31,8 @@ func (in Input) approvalMarks() (open, end string) {
 	return in.approvalPrefix() + state + " -->\n", in.approvalPrefix() + "end -->\n"
 }
 
-// onMerge is a hidden line that passes a plan job's --apply-on-merge to the jobs that restate its note. onMergeBefore
-// is its form in older notes.
+// onMerge is a suffix in a note's hidden line that passes a plan job's --apply-on-merge to the jobs that update the note.
+// onMergeBefore is its form in older notes.
 const (
 	onMerge       = " on-merge"
 	onMergeBefore = "\nThis applies after the merge"

@@ -9,9 +9,9 @@ import (
 // Resumed is what "chant apply" does in one environment and project.
 type Resumed struct {
 	Env, Member string
-	// Starts reports that its apply runs again, and Whole that the environment applies as a whole.
+	// Starts reports that the environment's apply runs again, and Whole that it applies all roots together.
 	Starts, Whole bool
-	// Roots are those that it resumes, if they are known. Waits has those of them that wait for something else too.
+	// Roots are the roots that the command resumes, if they are known. Waits has those that also wait for something else.
 	Roots []string
 	Waits map[string]record.Stop
 	// Held are the failed or cancelled roots that stay stopped.

@@ -14,7 +14,8 @@ func GateURL(page, gate string) string {
 	return page + "?gate=" + url.QueryEscape(gate)
 }
 
-// hasButtons reports whether the gates can be approved on a page. A button cannot sign.
+// hasButtons reports whether the gates can be approved with buttons on a web page. They cannot if approvals must be
+// signed.
 func (in Input) hasButtons() bool { return safeURL(in.ReviewURL) != "" && in.Ask.SignFlags == "" }
 
 func (in Input) reviewLink(gate string) string {
@@ -35,7 +36,8 @@ func (in Input) reviewStep() string {
 	return strings.Join(links, "; ") + "."
 }
 
-// atGate names the gate for people who have to find its line.
+// atGate returns " at GATE" for a heading, so that readers can find the gate's approve line. It is "" in a combined note,
+// or if buttons replace the line.
 func (in Input) atGate(name string) string {
 	if in.hasButtons() || in.combined {
 		return ""

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// rootGates returns the gates of an apply in which roots advance separately: the one for all waiting roots, and that of
-// each.
+// rootGates returns the waiting gates of an apply in which roots advance separately: the one gate for all waiting roots,
+// and the gate of each root.
 func rootGates(r report.Report) (all report.Round, each []report.Round) {
 	for _, round := range r.Rounds {
 		switch {
@@ -25,8 +25,8 @@ func rootGates(r report.Report) (all report.Round, each []report.Round) {
 	return all, each
 }
 
-// offeredRootGates returns the gates of roots that the note shows with their plans. A pull request's note has
-// no gate of all roots if some of them are not its own.
+// offeredRootGates returns the gates that the note shows with their plans: the gate for all waiting roots, or else those
+// of the first three roots. A pull request's note lacks the former if some of the roots are not its own.
 func offeredRootGates(r report.Report) []report.Round {
 	const most = 3
 	all, each := rootGates(r)
@@ -43,7 +43,8 @@ func rootsOf(round report.Round) (names []string) {
 	return names
 }
 
-// waitingRoots returns the report's members that wait at the gate of a root. If it has none, it returns those of the gates.
+// waitingRoots returns the report's members that wait at a root's gate. If none of them does, it returns all the roots at
+// those gates.
 func waitingRoots(r report.Report) []string {
 	all, each := rootGates(r)
 	roots := rootsOf(all)
@@ -57,7 +58,7 @@ func waitingRoots(r report.Report) []string {
 	return roots
 }
 
-// stopsBlock says why roots did not start, where no approval would start them.
+// stopsBlock lists the roots that are stopped for a reason that no approval would end, such as a freeze, and says why.
 func stopsBlock(in Input) string {
 	if in.Report.Stage != report.Apply {
 		return ""
@@ -135,7 +136,7 @@ func busyWords(r report.Report) string {
 	return strings.Join(parts, "; ")
 }
 
-// rootsBlock says why roots need an approval and what they change, with the line for all and for each.
+// rootsBlock says why roots need an approval and what they change, with one approve line for all of them and one for each.
 func rootsBlock(in Input) string {
 	all, each := rootGates(in.Report)
 	var b strings.Builder

@@ -37,7 +37,7 @@ const (
 	PhaseUnchanged Phase = "unchanged"
 )
 
-// phases are in the order in which they lead a heading.
+// phases are ordered by urgency. The heading is about the first phase that any environment is in.
 var phases = []Phase{PhaseFailed, PhaseApproval, PhaseHeld, PhaseApplying, PhasePending, PhaseBehind, PhaseReady, PhaseApplied, PhaseSuperseded, PhaseEnded, PhaseUnchanged}
 
 // NeedsPerson reports whether the phase lasts until someone acts.
@@ -58,7 +58,7 @@ type Row struct {
 	Authors    string `json:"authors,omitempty"`
 }
 
-// Counts are the changes that a row's approval would approve. Others are outputs and moves.
+// Counts has the number of changes of each kind that an approval of a row would approve. Others counts outputs and moves.
 type Counts struct {
 	Add     int `json:"add,omitempty"`
 	Change  int `json:"change,omitempty"`
@@ -90,7 +90,7 @@ func RowOf(in Input, phase Phase) Row {
 	return row
 }
 
-// combinedForm is the note as a part of the combined one.
+// combinedForm returns the input prepared for rendering as one environment of a combined note.
 func (in Input) combinedForm() Input {
 	in.combined = true
 	return in.local()
@@ -183,7 +183,7 @@ func (in Input) onlyAwaitsEarlier() (first record.Stop, only bool) {
 	return first, only && !asks
 }
 
-// everyApprover names those of the plan, of its roots, and of the rounds of its apply.
+// everyApprover names everyone who approved the plan, one of its roots, or a round of its apply.
 func (in Input) everyApprover() (who []string) {
 	r := in.Report
 	if byMerge(r) {
@@ -210,7 +210,7 @@ func (in Input) everyApprover() (who []string) {
 	return who
 }
 
-// offeredPlans returns the note's own plan, and the other plans that its lines approve.
+// offeredPlans returns the note's own plan, and the other plans that its approve lines approve.
 func (in Input) offeredPlans() []inheritedPlan {
 	plans := append([]inheritedPlan{{Report: in.Report}}, in.inheritedMain()...)
 	if in.Progress != "" {

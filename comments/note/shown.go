@@ -36,7 +36,8 @@ func (p ShownPlan) line() string {
 	return strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources)) + " -->"
 }
 
-// withShown puts the hidden lines directly below the marker, where no untrusted text can be.
+// withShown adds the note's hidden lines, such as the plans that it has shown, directly below the marker, where no
+// untrusted text can be.
 func (in Input) withShown() Input {
 	lines := []string{in.Marker}
 	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {
@@ -84,12 +85,14 @@ func parseShownLine(line string) (p ShownPlan, valid bool) {
 	return p, err == nil && strings.Trim(p.Head+p.Base, "0123456789abcdef") == ""
 }
 
-// placeStart is what a hidden line of a combined note has in place of shownStart.
+// placeStart returns the start of a combined note's hidden line for one environment and project. Other notes use
+// shownStart.
 func placeStart(env, member string) string {
 	return placePrefix + url.QueryEscape(env) + ":" + url.QueryEscape(member) + " "
 }
 
-// hiddenLines has the marker, and the plan that each environment shows. One that does not fit counts as not shown.
+// hiddenLines returns the marker, and a hidden line for each plan that an environment shows. A plan whose line does not
+// fit counts as not shown.
 func (p Pull) hiddenLines(budget int) string {
 	text := PullMarker + "\n"
 	for _, at := range p.Places {

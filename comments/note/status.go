@@ -59,7 +59,8 @@ func StatusOf(in Input, blocking bool) (state, description string) {
 	return WithObstacles(in, state, description)
 }
 
-// WithObstacles starts a status with what its note waits for besides an approval.
+// WithObstacles returns a commit status with what blocks the plan besides a missing approval, such as a policy's denial,
+// an owner or requested changes.
 func WithObstacles(in Input, state, description string) (newState, newDescription string) {
 	in = in.local()
 	policies, owners := in.lacking()

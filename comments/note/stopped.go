@@ -11,11 +11,11 @@ import (
 type Stop struct {
 	// Roots is empty if the apply failed as a whole.
 	Roots []string
-	// Failed is false if the roots wait for an approval.
+	// Failed is false if the roots wait for an approval. InPlan reports that the failure was in planning.
 	Failed, InPlan bool
-	// Lost reports that their steps may still be running on another machine.
+	// Lost reports that the roots' steps may still be running on another machine.
 	Lost bool
-	// Interrupted reports that their steps have ended with an unknown outcome.
+	// Interrupted reports that the roots' steps have ended with an unknown outcome.
 	Interrupted bool
 }
 

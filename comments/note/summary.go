@@ -99,7 +99,8 @@ func SummaryMarkdown(s summary.Summary, limit int) string {
 	return strings.Join(blocks, "") + notice
 }
 
-// omitted counts the items after the first shown.
+// omitted returns the notice that counts, by section, the items left out of a summary that shows only the first shown
+// items.
 func omitted(sections []section, shown int) string {
 	var left []string
 	for _, part := range sections {

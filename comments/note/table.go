@@ -319,7 +319,7 @@ func inputRemark(m report.Member) string {
 	return remark
 }
 
-// holeRemark counts what the planner could not decide beside unknown inputs.
+// holeRemark names the parts of a member that could not be planned, other than those that wait for an upstream output.
 func holeRemark(r report.Report, m report.Member) string {
 	if r.ChangeSet == nil {
 		return ""

@@ -25,7 +25,7 @@ func uncoveredWaits(r report.Report) (roots []string) {
 	return roots
 }
 
-// uncoveredNotice warns that such roots will still need an approval when their current wait ends.
+// uncoveredNotice warns that some roots will still need an approval when their current wait ends.
 func uncoveredNotice(r report.Report) []string {
 	roots := uncoveredWaits(r)
 	if len(roots) == 0 {

@@ -1,7 +1,5 @@
-// Package redact is the net that lies over everything people see: it hides
-// what looks like a secret by its format or by the name it stands under. It
-// comes after the marks a planner sets, never in their place, and it never
-// changes a digest.
+// Package redact hides what looks like a secret, by its format or by its name, in all text that people see. It is a
+// fallback for values that the planner did not mark as sensitive, and it never changes a digest.
 package redact
 
 import (
@@ -12,15 +10,14 @@ import (
 	"unicode"
 )
 
-// Mark stands where something was hidden.
+// Mark replaces each hidden value.
 const Mark = "(redacted)"
 
 // ActionsClaim starts the condition keys of an AWS role that trusts GitHub Actions. It only looks like the name of a secret.
 const ActionsClaim = "token.actions.githubusercontent.com:"
 
-// token is the format of a credential that a fixed part tells apart from any
-// other text. The hint is that part: most text holds none of them, and looking
-// for it is far cheaper than matching.
+// token is the format of one kind of credential. hint is a fixed substring of every match. Most text has no hint, and
+// searching for one is far cheaper than running the regexp.
 type token struct {
 	hint   string
 	format *regexp.Regexp
@@ -65,7 +62,7 @@ var tokens = [...]token{
 	format(privateKey, `(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`),
 }
 
-// Where only a part of what matches is the secret, the first group is kept.
+// These patterns match a secret together with the text before it. The first group is kept, and the secret is hidden.
 var (
 	userinfo = regexp.MustCompile(`(\b[a-zA-Z][a-zA-Z0-9+.-]*://[^\s/@:]*:)[^\s/@]+@`)
 	header   = regexp.MustCompile(`(?i)(\b(?:authorization|proxy-authorization|private-token|x-api-key|cookie)["']?\s*[:=]\s*["']?(?:(?:bearer|basic|token)\s+)?)[^\s"']+`)
@@ -77,7 +74,7 @@ var (
 // progress is what Terraform prints after a resource's address, as in "random_password.db: Creating...".
 var progress = regexp.MustCompile(`^((Creating|Modifying|Destroying|Reading|Importing|Refreshing( state)?|Still [a-z]+)\.\.\.(\s|$)|(Creation|Modifications|Destruction|Read|Refresh|Import) complete\b|Provisioning with '|Plan to [a-z]+\b|Drift detected \()`)
 
-// setting is an empty value or a switch, as in EC2's "http_tokens": "required".
+// setting matches a value that is empty or a switch, and so is no secret, as in EC2's "http_tokens": "required".
 var setting = regexp.MustCompile(`^("(required|optional|enabled|disabled|)"|\[\]|\{\})([\s,}]|$)`)
 
 // Text hides what looks like a secret in running text: known token formats,
@@ -103,7 +100,8 @@ func Text(s string) string {
 	return b.String()
 }
 
-// inLinesWith replaces a format that has a hint and no line break. Matching a whole plan would take seconds.
+// inLinesWith replaces the matches of format, which must not span lines, in the lines that contain hint. Running the
+// regexp on a whole plan would take seconds.
 func inLinesWith(s, hint string, format *regexp.Regexp, with string) string {
 	if !strings.Contains(s, hint) {
 		return s
@@ -118,7 +116,8 @@ func inLinesWith(s, hint string, format *regexp.Regexp, with string) string {
 	return b.String()
 }
 
-// statements cuts a text after the lines that cannot end between a name and its value.
+// statements splits a text into pieces that can be redacted separately. It splits only after a line that ends in a comma
+// or a bracket, so that a name stays with its value.
 func statements(s string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		start, end := 0, 0
@@ -136,7 +135,8 @@ func statements(s string) iter.Seq[string] {
 	}
 }
 
-// stems has a part of every name that hideNamed looks for. A long s matches an s where case is ignored.
+// stems has a substring of every name that hideNamed looks for, so that text without any can be skipped. The long s (ſ) is
+// listed because a case-insensitive regexp matches it as "s".
 var stems = [...]string{"authorization", "basic", "bearer", "connection", "cookie", "credential", "dsn", "key", "pass", "pwd", "secret", "sig", "token", "ſ"}
 
 func mayNameSecret(s string) bool {
@@ -152,9 +152,8 @@ func hideNamed(s string) string {
 	return hideAssigned(s)
 }
 
-// hideAssigned hides the values under secret names. What stands apart under
-// another name is looked into: it may be such a name with its value, as in
-// "init: token = x". What is glued to a name is one value, as an ARN is.
+// hideAssigned hides the values that are assigned to secret names. A value of another name is searched too if a space or a
+// quote sets it off, as in "init: token = x". Without one it is a single value, as in an ARN.
 func hideAssigned(s string) string {
 	var b strings.Builder
 	for {
@@ -178,7 +177,8 @@ func hideAssigned(s string) string {
 	}
 }
 
-// secretWord: a word that names a secret by itself. Each of these, and each pair, needs one of the stems.
+// secretWord reports whether a word by itself names a secret. Each word here and in secretPair must contain one of the
+// stems.
 func secretWord(w string) bool {
 	switch w {
 	case "password", "passwd", "passphrase", "passcode", "pwd", "secret", "secrets", "token", "tokens",
@@ -188,7 +188,7 @@ func secretWord(w string) bool {
 	return false
 }
 
-// secretPair: two words that name a secret together.
+// secretPair reports whether two words together name a secret.
 func secretPair(pair string) bool {
 	switch pair {
 	case "api key", "private key", "secret key", "access key", "account key", "master key", "shared key",
@@ -198,7 +198,7 @@ func secretPair(pair string) bool {
 	return false
 }
 
-// aboutWord: a name that ends so speaks about a secret and does not hold it.
+// aboutWord reports whether a name that ends in w describes a secret and does not hold it, as "secret_arn" does.
 func aboutWord(w string) bool {
 	switch w {
 	case "id", "ids", "arn", "arns", "name", "names", "ref", "version", "versions", "type", "types",

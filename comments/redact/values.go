@@ -36,7 +36,8 @@ func Replace(v digest.Value, with func(secret string) string) digest.Value {
 
 type replacer func(secret string) string
 
-// value copies only what changes. named reports that a name beside v says that it is secret.
+// value returns v with its secrets replaced, and copies only the parts that change. named reports that a name beside v
+// marks it as secret.
 func (r replacer) value(v digest.Value, named bool) (_ digest.Value, changed bool) {
 	if text, isText := v.Text(); isText {
 		if hidden := r.text(text, named); hidden != text {
@@ -92,7 +93,8 @@ func textOf(v digest.Value) string {
 	return text
 }
 
-// Leaf reports whether a value at a path of a flattened object shows one of that object's Secrets.
+// Leaf reports whether v, the value at path in a flattened object, shows a secret. secrets is the result of Secrets for
+// the whole object.
 func Leaf(path string, v digest.Value, secrets []string) bool {
 	text := textOf(v) + textOf(v.At(0))
 	return len(Secrets(v)) > 0 || valueKey.MatchString(path[strings.LastIndex(path, ".")+1:]) && slices.Contains(secrets, text)
