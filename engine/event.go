@@ -52,7 +52,8 @@ type Verdict struct {
 	// ID is that of the approving review, or 0 if the webhook does not name it.
 	ID       int64
 	Reviewer Actor
-	// Withdraws is set for a dismissal, a withdrawn approval and a request for changes.
+	// Approves is set for an approving review. Withdraws is set for a dismissal, a withdrawn approval and a request for
+	// changes.
 	Approves, Withdraws bool
 	// WhileOpen reports that the pull request was open.
 	WhileOpen bool

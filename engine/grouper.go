@@ -44,7 +44,7 @@ type GroupTarget struct {
 	RunDir string `json:"runDir"`
 	// Memo is what the caller needs to recover the apply. It is stored in the journal.
 	Memo []byte `json:"-"`
-	// Ready is like Target.Ready. That of each member is ignored.
+	// Ready is like Target.Ready, for the whole group. The members' own Ready functions are ignored.
 	Ready func() error `json:"-"`
 	// Begun is called once the journal is written, before anything is applied. If it fails, nothing is applied.
 	// Settled is called once every member has its state, or nothing was applied. If it fails, the journal stays and

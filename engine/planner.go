@@ -70,7 +70,8 @@ type Target struct {
 	DifferingVars []string `json:"-"`
 	// OtherIdentity says that the apply may have other credentials than the plan.
 	OtherIdentity bool `json:"-"`
-	// SameIdentityIn lists the clouds (aws, azure, google) in which the plan and the apply still log in as one identity.
+	// SameIdentityIn lists the clouds (aws, azure, google) in which the plan and the apply log in as one identity, despite
+	// OtherIdentity.
 	SameIdentityIn []string `json:"-"`
 	// Accept checks the new plan that Apply makes if the saved one contains the plan credentials. If it fails, nothing
 	// is applied and Apply returns its error. If Accept is nil, the two plans must have the same digest.
@@ -99,15 +100,15 @@ type Target struct {
 	ListWorkspaces bool `json:"-"`
 	// Checks are the policies to run on a plan with changes. Each adds at least one finding to its details.
 	Checks []Check `json:"-"`
-	// Earlier has what a step other than a root has deployed, oldest first: its last applied version,
-	// and then each one whose apply has started since. Only a plan gets it.
+	// Earlier has the deployed versions of a step that is not a Terraform root, oldest first: the last applied version,
+	// and then each version whose apply has started since. It is set only for planning.
 	Earlier []EarlierStep `json:"-"`
 	// Claimed maps the ID of each resource that another step declares to that step's name. It is slow, so a plan calls it
 	// only before it deletes something. It may be nil.
 	Claimed func(context.Context) (map[string]string, error) `json:"-"`
 	// Followed says that another environment names this one in its "after".
 	Followed bool `json:"-"`
-	// Reuse is nil for a plan that shares nothing with others.
+	// Reuse lets a plan use the results of earlier plans. It is nil for a plan that shares nothing with others.
 	Reuse *Reuse `json:"-"`
 }
 
@@ -116,9 +117,9 @@ type EarlierStep struct {
 	Target
 
 	Commit string
-	// Unfinished says that its apply started and did not succeed, so any part of it may be deployed.
+	// Unfinished says that this version's apply started and did not succeed, so any part of it may be deployed.
 	Unfinished bool
-	// Same says that its fields and files are those of the step that is planned.
+	// Same says that this version has the same fields and files as the step that is being planned.
 	Same bool
 }
 
@@ -126,7 +127,7 @@ type EarlierStep struct {
 type Check struct {
 	project.Rule
 
-	// Dir has the files, unless there is an Err.
+	// Dir has the policy's files, unless Err is set.
 	Dir string
 	Err error
 	// Replaced reports that the planned pull request changes the policy, so that a broken one can be repaired.
@@ -175,7 +176,7 @@ type Planned struct {
 	Details terraform.Details `json:"details,omitzero"`
 	// Evidence has what an approval must cover and the change set does not show. It is nil if there is nothing like that.
 	Evidence *terraform.Evidence `json:"evidence,omitempty"`
-	// Stored is nil for a step without a state.
+	// Stored describes the step's Terraform state. It is nil for a step without a state.
 	Stored *terraform.Stored `json:"stored,omitempty"`
 	// ChangedInputs are the changed files whose code owners must approve. The planning stage sets them, not the driver.
 	ChangedInputs []string `json:"changedInputs,omitempty"`

@@ -8,7 +8,7 @@ import (
 // Cache stores what plans have read, for the plans of other jobs and machines. A failure is a miss.
 type Cache interface {
 	Get(ctx context.Context, key string) (value []byte, found bool)
-	// Put replaces only a value that expires no later.
+	// Put stores a value. It replaces an existing value only if that expires no later than the new one.
 	Put(ctx context.Context, key string, value []byte, expires time.Time)
 	// TryLock reports busy while another plan holds the key. unlock is never nil.
 	TryLock(ctx context.Context, key string) (unlock func(), busy bool)
@@ -36,7 +36,7 @@ type Reuse struct {
 	Accepts Reads
 	// Source identifies the root's inputs. If it is empty, only the refresh is shared.
 	Source string
-	// Files identifies those of its inputs that are not Terraform code.
+	// Files identifies the root's inputs that are not Terraform code.
 	Files string
 	// Mask returns a plan as it may be stored.
 	Mask func(Planned) Planned

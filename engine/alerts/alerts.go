@@ -75,20 +75,20 @@ const (
 // Pull is the state of a pull request. A CI job knows only its own place, and leaves the rest zero.
 type Pull struct {
 	Places []Place
-	// Planned reports that it is open and its plans succeeded, and Closed that it is closed or merged.
+	// Planned reports that the pull request is open and its plans succeeded, and Closed that it is closed or merged.
 	Planned, Closed bool
 	// PastChecks reports that, in each unfinished place, an apply includes the merge.
 	PastChecks bool
-	// Finished reports that it is merged, and that nothing more will happen in any place.
+	// Finished reports that the pull request is merged, and that nothing more will happen in any place.
 	Finished bool
-	// Current has the markers of the alerts that still hold: for the approvals that it waits for, and for unread comments
-	// that hold applies.
+	// Current has the markers of the alerts that are still true: about approvals that the pull request waits for, and
+	// about unread comments that block applies.
 	Current []string
 }
 
 // Place is the state of a merged pull request in one environment and project.
 type Place struct {
-	// Stops is its StopPrefix, and Lease the key of its lease.
+	// Stops is the place's [StopPrefix], and Lease is the key of its lease.
 	Stops, Lease string
 	// Outcome is "" until nothing more will happen here.
 	Outcome Ending
@@ -121,7 +121,7 @@ func (s Set) ending(marker string, p Pull) Ending {
 	}
 	kind := kindOf(marker)
 	isCall := kind == approver || kind == owners
-	// Old comments may also ask for an approval at a gate after the merge.
+	// An alert from an earlier release may ask for an approval at a gate after the merge, so check which gate it is about.
 	beforeMerge := isCall && strings.HasPrefix(marker, kind+"pr-")
 	switch {
 	case beforeMerge && p.Closed:

@@ -56,7 +56,7 @@ func (s Set) newestStops(prefix string) (newest map[string]stop, last int) {
 	return newest, last
 }
 
-// NextStop returns the roots whose reason no open alert reports, and the marker of an alert about them.
+// NextStop returns the stopped roots whose reason no open alert reports yet, and the marker for a new alert about them.
 func (s Set) NextStop(prefix string, reasons map[string]string) (marker string, roots []string) {
 	newest, last := s.newestStops(prefix)
 	words := []string{strconv.Itoa(last + 1)}

@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// OwnedInputs returns [record.Merge.OwnedInputs] for the plan of a merge.
+// OwnedInputs returns, by root, the changed input files in a merge's plan that need other code owners than the root does.
+// See [record.Merge.OwnedInputs].
 func OwnedInputs(plan gate.Plan, rules []project.Rule) (owned map[string][]string) {
 	for _, root := range MembersOf(plan.Doc) {
 		for _, file := range plan.ChangedInputs(root) {
@@ -26,9 +27,9 @@ func OwnedInputs(plan gate.Plan, rules []project.Rule) (owned map[string][]strin
 	return owned
 }
 
-// InputsByMerge returns, for each merge, the changed inputs of a root that it is responsible for. edited has the files
+// InputsByMerge divides a root's changed input files among the merges that are responsible for them. edited has the files
 // in each merge's diff. A file that merely stopped being an input is in no diff, so it goes to the merges whose records
-// list it, or else to those without an approval.
+// list it, or else to the merges without an approval.
 func InputsByMerge(merges []record.Merge, edited [][]string, root string, changed []string) [][]string {
 	byMerge := make([][]string, len(merges))
 	rest := changed
@@ -52,8 +53,8 @@ func UnaskedOwners(plan gate.Plan, rules []project.Rule, root string, files []st
 	return slices.DeleteFunc(needs, func(n gate.Need) bool { return rootstate.AsksFor(asked, n) })
 }
 
-// Displaced compares two ordered lists of files in which the last file wins, such as variable files. It returns the
-// files of before that now drops, or lets another file override.
+// Displaced compares two ordered lists of files in which later files override earlier ones, such as variable files. It
+// returns the files in before that the list now omits, or that have a new file after them.
 func Displaced(before, now []string) (files []string) {
 	for i, file := range before {
 		at := slices.Index(now, file)

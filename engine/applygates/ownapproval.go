@@ -20,7 +20,8 @@ func (s Scope) carriedBy(doc *changeset.Document) map[string][]string {
 	return carried
 }
 
-// causesOf returns, for each member that a plan changes, the merges that may do so through an output.
+// causesOf returns, for each member that a plan changes, the merges that may have caused the change through an upstream
+// output.
 func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
 	causes := map[string][]string{}
 	for _, member := range MembersOf(doc) {
@@ -33,8 +34,8 @@ func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
 	return causes
 }
 
-// approvedFor reports whether a merge has a valid approval: that of its pull request, or one at a gate for those of the
-// members that carry it.
+// approvedFor reports whether a merge has a valid approval: on its pull request, or at a gate for each of the given
+// members that has yet to apply it.
 func (s Scope) approvedFor(commit string, members []string) bool {
 	m := s.Record(commit)
 	if m == nil {
@@ -49,8 +50,8 @@ func (s Scope) approvedFor(commit string, members []string) bool {
 	return s.Settled != nil && s.Settled(commit)
 }
 
-// ApprovedAtGates returns the votes at gates that approve a merge for the given roots. Only the roots that it affects
-// and that have yet to apply it matter. It returns nil if one of those lacks votes, or if there is none.
+// ApprovedAtGates returns the votes at gates that approve merge m for the given roots. Only roots that m affects and that
+// have yet to apply it matter. It returns nil if one of those lacks votes, or if there is no such root.
 func ApprovedAtGates(s rootstate.Span, q rootstate.Quorum, m record.Merge, roots []string) (by rootstate.Votes) {
 	for _, root := range lists.Among(lists.Union(slices.Clone(m.Changed), m.Feeds), roots) {
 		if s.HasApplied(root, m.Commit) {

@@ -102,8 +102,8 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	return rule
 }
 
-// QuorumRule returns the review rule for votes on different plans that add up for one member of doc, or nil. In an
-// apply as a whole, it excludes the authors of every merge in the plan.
+// QuorumRule returns the review rule that applies when approvals of different plans are added up for member m, or nil if
+// the setting is off. In an apply as a whole, it excludes the authors of every merge in the plan.
 func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.ReviewRule {
 	if !s.ReviewRules {
 		return nil

@@ -42,18 +42,18 @@ func (s Scope) ByRoot() bool { return s.Env.ByRoot && s.Path == rootstate.GreenA
 // KindOf returns the kind of a gate of the environment.
 func (s Scope) KindOf(name string) Kind { return KindOf(name, s.Env.Gate) }
 
-// At returns the scope that the commit at a position had while it was the newest.
+// At returns the scope that the commit s.Merges[position] had while it was the newest.
 func (s Scope) At(position int) Scope {
 	s.Span = s.From(position)
 	return s
 }
 
-// OpAt returns the op of the gates of the commit at a position.
+// OpAt returns the op that names the gates of the commit s.Merges[position].
 func (s Scope) OpAt(position int) string { return project.OpGreen(s.Merges[position].Commit, s.Member) }
 
-// ApprovesPlan reports whether a line at the gates of the commit at a position can cover later plans, as the
-// approval of a merge does. In an apply as a whole, the newest commit's gates are decided by their digests
-// instead, except for hotfixes.
+// ApprovesPlan reports whether a record at the gates of the commit s.Merges[position] is an approval that can cover later
+// plans, as a pull request's does. In an apply as a whole, the newest commit's gates are decided by their digests instead,
+// except for hotfixes.
 func (s Scope) ApprovesPlan(position int, line gate.Record) bool {
 	if !line.IsResolution() || line.PlanDigest.IsZero() || line.Environment != s.Env.Name {
 		return false
@@ -66,14 +66,14 @@ func (s Scope) ApprovesPlan(position int, line gate.Record) bool {
 	return ownWave || s.KindOf(line.Gate).OutlivesCommit()
 }
 
-// MayVote reports whether a line is a person's approval of a plan and its sources in an environment.
+// MayVote reports whether a gate record is a person's approval of a plan and its sources in an environment.
 func MayVote(line gate.Record, env string) bool {
 	isApproval := line.IsResolution() && line.Waives == ""
 	namesPlan := !line.PlanDigest.IsZero() && line.Sources != ""
 	return isApproval && namesPlan && cmp.Or(line.Environment, env) == env
 }
 
-// Related returns the ops whose owners and waivers count at the gates of the commit at a position.
+// Related returns the ops whose owner approvals and waivers also count at the gates of the commit s.Merges[position].
 func (s Scope) Related(position int) (r gate.Related) {
 	if s.Path == rootstate.Correction {
 		return r
@@ -123,20 +123,20 @@ func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Do
 	return ops
 }
 
-// Revokes reports whether a line of one of the RevokingOps ends an approval.
+// Revokes reports whether a gate record from one of the RevokingOps revokes an approval.
 func (s Scope) Revokes(line, approval gate.Record) bool {
 	return line.Timestamp > approval.Timestamp && s.reaches(line, approval)
 }
 
-// RevokesUnread reports whether a line of one of the Related ops ends an approval that is not on the ledger yet.
-// A comment can be read long after it was written, so the order of the ledger does not decide.
+// RevokesUnread reports whether a gate record from one of the Related ops revokes an approval that is not on the ledger
+// yet. It compares times, because a comment can be read long after it was written.
 func (s Scope) RevokesUnread(line gate.Record, approval gate.Act) bool {
 	nextSecond := gate.Timestamp(approval.At.Add(time.Second)) // forges give whole seconds
 	later := cmp.Or(line.ActedAt, line.Timestamp) >= nextSecond
 	return later && s.reaches(line, gate.Record{Op: approval.Op, Gate: approval.Gate, Environment: approval.Env})
 }
 
-// reaches reports whether a line is a revocation for the root and the environment of an approval.
+// reaches reports whether a gate record is a revocation for the root and the environment of an approval.
 func (s Scope) reaches(line, approval gate.Record) bool {
 	if line.RevokedBy == "" {
 		return false

@@ -29,7 +29,8 @@ func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) 
 	if len(people) == len(v.Partial) || needsApprovalAtGate {
 		return v
 	}
-	// If all approved the same plan, there is nothing to add up, and the verdict already says why they do not count.
+	// If everyone approved the same plan, there is nothing to add up, and the verdict already says why those approvals do
+	// not count.
 	other := func(r gate.Record) bool {
 		return r.Op != people[0].Op || r.Gate != people[0].Gate || r.PlanDigest != people[0].PlanDigest
 	}

@@ -159,7 +159,7 @@ func quorum(r project.CentralRule) int {
 	return r.MinApprovals
 }
 
-// Lost returns the first enforced central rule of s whose requirements others do not meet together.
+// Lost returns the first enforced central rule in s that requires more than the enforced rules in others do together.
 func (s Set) Lost(others Set) (lost Rule, found bool) {
 	others = others.Enforced()
 	for _, r := range s.Enforced() {

@@ -13,7 +13,7 @@ import (
 type Edit struct {
 	Commit string `json:"commit"`
 	Path   string `json:"path"`
-	// Env is the environment whose gates it could open, or "" for all.
+	// Env is the environment whose gates the edit could open, or "" for all.
 	Env string `json:"env,omitempty"`
 	// HasSeal is set if the commit claims to be the server's, with a seal that the server cannot verify. The seal may be
 	// forged, or made with a lost key.

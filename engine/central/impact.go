@@ -19,7 +19,7 @@ type Impact struct {
 	// Required and NoLongerRequired are phrases, such as "2 approvals".
 	Required         []string `json:"required,omitempty"`
 	NoLongerRequired []string `json:"noLongerRequired,omitempty"`
-	// Changed names the settings that differ although the phrases do not.
+	// Changed names the settings that differ in ways that Required and NoLongerRequired do not show.
 	Changed []string `json:"changed,omitempty"`
 }
 

@@ -43,7 +43,7 @@ func DeclaredLists(d *project.Declaration, defaultEnv string) (all []NameList) {
 	return all
 }
 
-// NameLookup is what the forge says about an entry of a list. The zero value finds no fault.
+// NameLookup is what the forge says about one user or team in a [NameList]. The zero value has no fault.
 type NameLookup struct {
 	// Name is a login or org/team.
 	Name   string
@@ -66,7 +66,7 @@ func (l NameLookup) Fault() string {
 	return ""
 }
 
-// NameFault is an entry under which nobody can approve.
+// NameFault is an entry of a [NameList] under which nobody can approve, such as a user who does not exist.
 type NameFault struct {
 	Obstacle
 

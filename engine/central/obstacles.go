@@ -17,7 +17,7 @@ type Obstacle struct {
 // ObstacleInCI is the code of an environment whose applies run in CI.
 const ObstacleInCI = "ci"
 
-// AddedObstacles returns the obstacles of an environment of head that it does not have in base, which may be nil.
+// AddedObstacles returns the obstacles that an environment has in the declaration head, but not in base. base may be nil.
 func AddedObstacles(base, head *project.Declaration, env project.Env, rules []project.CentralRule) []Obstacle {
 	var before []Obstacle
 	if base != nil {

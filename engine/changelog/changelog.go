@@ -31,7 +31,7 @@ type Source struct {
 	Requested bool
 }
 
-// Line is what one run changed for one source.
+// Line is one entry of the changelog: what one run changed for one pull request or other [Source].
 type Line struct {
 	Source
 
@@ -107,8 +107,8 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 	return lines
 }
 
-// isPartial reports whether a run left some of its roots unfinished, given the apply records that it wrote. Only an
-// apply of merges always writes one.
+// isPartial reports whether a run left some of its roots unfinished, given the apply records that it wrote. Only a run
+// that applies merges always writes such a record.
 func isPartial(run record.Changes, applies []record.Apply) bool {
 	if slices.ContainsFunc(run.Roots, func(r record.RootChanges) bool { return r.Outcome != record.OutcomeApplied }) {
 		return true
@@ -116,7 +116,8 @@ func isPartial(run record.Changes, applies []record.Apply) bool {
 	return run.Cause == "" && !slices.ContainsFunc(applies, func(r record.Apply) bool { return len(r.Behind) == 0 })
 }
 
-// approversOfRoot returns the approvers of a root that changed no resource, for which the run records none.
+// approversOfRoot returns the approvers of a root that changed no resource. A run records approvers only with resource
+// changes, so they are taken from the origin or the apply records.
 func approversOfRoot(from origin, applies []record.Apply) []string {
 	for _, r := range applies {
 		if len(from.approvers) == 0 && r.Via == record.ViaGate && len(r.Gates) <= 1 {
@@ -126,7 +127,7 @@ func approversOfRoot(from origin, applies []record.Apply) []string {
 	return from.approvers
 }
 
-// Approvers returns everyone who approved one of its changes.
+// Approvers returns everyone who approved one of the line's changes.
 func (l Line) Approvers() (names []string) {
 	for _, row := range l.Rows {
 		names = lists.Union(names, row.Approvers)
@@ -134,7 +135,7 @@ func (l Line) Approvers() (names []string) {
 	return names
 }
 
-// Roots returns the names of its roots.
+// Roots returns the names of the roots that the line's changes are in.
 func (l Line) Roots() (names []string) {
 	for _, row := range l.Rows {
 		names = append(names, row.Root)
@@ -155,7 +156,7 @@ func (l Line) Counts() (done, possible Counts) {
 	return sum.Done, sum.Possible
 }
 
-// Outcome is the worst of its changes.
+// Outcome returns the worst outcome of the line's changes.
 func (l Line) Outcome() record.Outcome {
 	for _, outcome := range []record.Outcome{record.OutcomeFailed, record.OutcomeUnknown} {
 		if slices.ContainsFunc(l.Rows, func(row Row) bool { return row.Outcome == outcome }) {

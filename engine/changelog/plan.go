@@ -8,10 +8,10 @@ import (
 
 // ResourcePlan is the resources that a plan found in a root.
 type ResourcePlan struct {
-	// At is when its run started, in the form of a change's timestamp.
+	// At is when the plan's run started, in the format of a change's timestamp.
 	At        string
 	Addresses []string
-	// Exact reports that the root had exactly these resources before the changes from At on.
+	// Exact reports that the root had exactly these resources at the time At, before any later change.
 	Exact bool
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ResourceChange is what one run did to a resource. Its Result is set.
+// ResourceChange is what one run did to a resource. Its Result field is always set.
 type ResourceChange struct {
 	record.ResourceChange
 
@@ -27,10 +27,10 @@ type ResourceFacts struct {
 	Count int
 }
 
-// ManagedResource is one that the root has, or may have.
+// ManagedResource is a resource that the root has, or may have.
 type ManagedResource struct {
 	Address string
-	// Last is nil if no change to it is recorded.
+	// Last is the newest recorded change to the resource, or nil.
 	Last *ResourceChange
 	// Merged is the last change that came from the code, unlike a drift correction or a repair. It may be nil.
 	Merged *ResourceChange
@@ -54,7 +54,7 @@ func ManagedResources(f ResourceFacts) (all []ManagedResource, complete bool) {
 		known = known.only(plan.Addresses)
 		known.apply(f.Changes[since:])
 	} else {
-		// The recorded changes below correct every address that they name, whenever the plan was made.
+		// The plan may be outdated, so replay all recorded changes over it. They correct every address that they name.
 		known = known.only(plan.Addresses)
 		known.apply(f.Changes)
 	}

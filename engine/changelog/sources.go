@@ -45,8 +45,8 @@ func indexOf(env Env) *index {
 	return x
 }
 
-// recordsOf returns the apply records of a run. A record does not name its run, so they are those
-// from its start until the next run of the commit.
+// recordsOf returns the apply records that run i wrote. A record does not name its run, so it picks the records from the
+// run's start until the next run of the same commit.
 func (x *index) recordsOf(i int) []record.Apply {
 	run := x.Runs[i]
 	next := slices.IndexFunc(x.runs[run.Commit], func(other int) bool { return x.Runs[other].Timestamp > run.Timestamp })
@@ -92,7 +92,8 @@ func pullsOf(merges []record.Merge) (numbers []int) {
 	return numbers
 }
 
-// originsOf returns at least one origin of a change. One without a pull request is from the direct pushes among merges.
+// originsOf returns where a change came from: a requested repair, the given pull requests, or else the direct pushes among
+// merges. The result is never empty.
 func (x *index) originsOf(root record.RootChanges, pulls []int, merges []record.Merge) (all []origin) {
 	if by := x.Requesters[root.Op]; by != "" {
 		from := origin{Source: Source{Requested: true}, authors: []string{by}}

@@ -6,14 +6,15 @@ import (
 	"time"
 )
 
-// Extent summarises a batch of lines, so that a page can tell whether it needs to read them.
+// Extent has the count and the time range of a batch of changelog lines, so that a page can tell whether it needs to read
+// them.
 type Extent struct {
 	Count  int    `json:"count,omitempty"`
 	Oldest string `json:"oldest,omitempty"`
 	Newest string `json:"newest,omitempty"`
 }
 
-// ExtentOf describes lines in any order.
+// ExtentOf returns the extent of changelog lines, which may be in any order.
 func ExtentOf(lines []Line) Extent {
 	e := Extent{Count: len(lines)}
 	for _, l := range lines {

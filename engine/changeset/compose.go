@@ -34,8 +34,8 @@ func Compose(parts []Part, chantVersion string) (*Document, error) {
 	return d, nil
 }
 
-// add appends one part, with its member's name in everything it holds. It only checks the
-// entries, which are copied once, in order.
+// add appends one part to the document, and sets the member's name in its side effects and inexact numbers. It checks the
+// part's entries but does not copy them: that is done once for all parts, in sorted order.
 func (d *Document) add(p *Part) error {
 	name := p.Member.Member
 	member := p.Member
@@ -63,15 +63,14 @@ func (d *Document) add(p *Part) error {
 	return nil
 }
 
-// Verify recomputes the document digest from members, entries and side effects
-// and compares it as text. It is false for a document that Compose would
-// refuse.
+// Verify reports whether the document's digest matches its members, entries and side effects. It is false for a document
+// that Compose would refuse.
 func (d *Document) Verify() bool { return d.Check() == nil }
 
 // ErrEdited is returned for a well-formed document whose digest is not that of its content.
 var ErrEdited = errors.New("the digest does not match the document")
 
-// Check is Verify with the reason.
+// Check is like Verify, but returns an error that says what is wrong.
 func (d *Document) Check() error {
 	seen := make(map[string]int, len(d.Members))
 	for i, m := range d.Members {

@@ -50,9 +50,8 @@ func WaveDigest(members []Member) (digest.Digest, error) {
 	return SetDigest(members)
 }
 
-// digest is the document digest over {set, members, entries, sideEffects}
-// without what is provisional. It is written piece by piece, keys in order,
-// since a document can hold a hundred thousand entries.
+// digest returns the hash of {set, members, entries, sideEffects}, without provisional members. It streams the canonical
+// JSON with its keys in order, because a document can hold a hundred thousand entries.
 func (c *content) digest() (digest.Digest, error) {
 	set, err := SetDigest(c.members)
 	if err != nil {

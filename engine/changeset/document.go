@@ -147,8 +147,8 @@ type SideEffect struct {
 	Extra map[string]digest.Value `json:"-"` // as in Hole
 }
 
-// Inexact is a number that the canonical text rounds, so that no digest captures it exactly. Two plans with equal
-// digests are equal only if these are too.
+// Inexact is a number in a plan that canonical JSON rounds, so that no digest captures it exactly. Two plans with equal
+// digests are equal only if their inexact numbers are too.
 type Inexact struct {
 	Member  string `json:"member"`
 	Address string `json:"address"`

@@ -58,7 +58,7 @@ func checkEntry(e *Entry) error {
 	return nil
 }
 
-// placed is an entry with a copy of its address, so that sorting a large document does not wait for memory.
+// placed is an entry with a copy of its address, which avoids cache misses when a large document is sorted.
 type placed struct {
 	address string
 	entry   *Entry

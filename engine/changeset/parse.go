@@ -192,7 +192,7 @@ func (o object) fail(key, format string, args ...any) {
 	}
 }
 
-// text is a string that must be there, though it may be empty.
+// text returns a required string field, which may be empty.
 func (o object) text(key string) string {
 	v := o.v.Get(key)
 	if s, ok := v.Text(); ok {
@@ -204,7 +204,7 @@ func (o object) text(key string) string {
 	return o.optional(key)
 }
 
-// optional is a string, or "" when absent or null.
+// optional returns a string field, or "" if it is absent or null.
 func (o object) optional(key string) string {
 	v := o.v.Get(key)
 	s, ok := v.Text()
@@ -214,7 +214,7 @@ func (o object) optional(key string) string {
 	return s
 }
 
-// flag is a boolean, false when absent or null.
+// flag returns a boolean field, or false if it is absent or null.
 func (o object) flag(key string) bool {
 	v := o.v.Get(key)
 	b, ok := v.Bool()
@@ -272,7 +272,7 @@ func each[T any](o object, key string, required bool, read func(object) T) []T {
 	return items
 }
 
-// beyond returns the properties that known lacks: those of a later version, and those written as null or false where
+// beyond returns the object's fields that known lacks: those of a later version, and those written as null or false where
 // this version omits them. They are needed to hash the object as it was written.
 func (o object) beyond(known *record) map[string]digest.Value {
 	if o.r.err != nil || o.v.Len() == known.Len() {
@@ -287,7 +287,7 @@ func (o object) beyond(known *record) map[string]digest.Value {
 	return extra
 }
 
-// decode fills into from JSON through read.
+// decode parses JSON, converts it with read, and stores the result in into unless there is an error.
 func decode[T any](data []byte, into *T, what string, read func(object) T) error {
 	v, err := digest.Decode(data)
 	if err != nil {

@@ -11,14 +11,14 @@ import (
 // same list is written as JSON and hashed, so the two cannot differ.
 type record struct{ digest.Builder }
 
-// optional leaves an empty text out.
+// optional adds a string field, unless it is empty.
 func (r *record) optional(key, s string) {
 	if s != "" {
 		r.Text(key, s)
 	}
 }
 
-// flag writes true and leaves false out.
+// flag adds a boolean field, if it is true.
 func (r *record) flag(key string, set bool) {
 	if set {
 		r.Bool(key, true)
@@ -58,7 +58,8 @@ func (s SideEffect) record() *record {
 	return r
 }
 
-// record overwrites r, so that one can be reused for a whole document.
+// record fills r with the attribute's fields and returns it. It overwrites r, so that one record can be reused for a whole
+// document.
 func (a Attribute) record(r *record) *record {
 	r.Reset()
 	r.Text("path", a.Path)
@@ -71,7 +72,7 @@ func (a Attribute) record(r *record) *record {
 	return r
 }
 
-// record has every property but the attributes, which are a list of records. It overwrites r.
+// record overwrites r with all of the entry's fields except its attributes, and returns it.
 func (e *Entry) record(r *record) *record {
 	r.Reset()
 	r.Text("member", e.Member)
@@ -93,7 +94,7 @@ func (e *Entry) record(r *record) *record {
 	return r
 }
 
-// entryObjects reuses its memory from one entry to the next.
+// entryObjects converts entries to the values that are hashed, and reuses its memory from one entry to the next.
 type entryObjects struct {
 	entry      record
 	attributes []*record

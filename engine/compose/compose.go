@@ -47,7 +47,7 @@ type Input struct {
 type Ability struct {
 	Groups   bool
 	Previews bool
-	// Off names the setting that keeps it from forming groups, "" for none.
+	// Off names the setting that keeps this step kind from forming groups, or is "".
 	Off string
 }
 

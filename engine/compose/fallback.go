@@ -97,8 +97,7 @@ func (g *grouping) ownReason(i int) (Refusal, bool) {
 	return Refusal{}, false
 }
 
-// apartFrom says why a component that may join a group is in none. beyond marks the components of other kinds through
-// which its reads lead to one of its own kind.
+// apartFrom says why component i, which may join a group, is in none. beyond is the result of reachesBeyond for its kind.
 func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 	near := slices.Concat(g.reads[i], g.readers[i])
 	for _, j := range append([]int{i}, near...) {
@@ -121,7 +120,7 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 	return Refusal{report.FallbackAlone, "none of the components that it reads, or that read it, can be grouped with it"}
 }
 
-// apartBy says that component x keeps component i apart from those that it would be grouped with.
+// apartBy returns the refusal which says that component x must run between component i and the rest of its group.
 func (g *grouping) apartBy(i, x int) Refusal {
 	c := g.components[x]
 	kinds := slices.Sorted(slices.Values(g.stepKinds[x]))
@@ -133,8 +132,8 @@ func (g *grouping) apartBy(i, x int) Refusal {
 	return Refusal{report.FallbackCapability, reason}
 }
 
-// reachesBeyond marks the components of other kinds whose reads, in either direction and through more such components,
-// lead to one of the given kind.
+// reachesBeyond marks the components of other step kinds that lie between two components of the given kind: a chain of
+// output reads leads from one of those, through them, to another.
 func (g *grouping) reachesBeyond(kind string) []bool {
 	of := make([]bool, len(g.components))
 	for i, kinds := range g.stepKinds {

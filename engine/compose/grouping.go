@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// alone is the cluster of a component that is in none.
+// alone is the cluster number of a component that is in no cluster.
 const alone = -1
 
 // grouping is the working state for dividing the selected components into groups. They are numbered in run order, so a
@@ -31,7 +31,8 @@ type grouping struct {
 	// cluster has, for each component, the lowest number among those that it is grouped with.
 	cluster []int
 	level   []int // within one refinement, see refine
-	// between has, for each component, the one outside its cluster that caused a split, or alone.
+	// between has, for each component, the component outside its cluster that caused the cluster to split, or the value
+	// alone.
 	between []int
 	// missing has the unknown output that keeps a component out of a group.
 	missing map[int]report.UnknownInput
@@ -133,8 +134,8 @@ func (g *grouping) sameCredentials(i, j int) bool {
 	return g.in.Credentials[g.components[i].Name] == g.in.Credentials[g.components[j].Name]
 }
 
-// connect forms clusters of the components that pass may and are linked by reads that pass together. A single component
-// is no cluster.
+// connect forms clusters by linking each component to those whose outputs it reads, if may accepts both and together
+// accepts the pair. A single component is no cluster.
 func (g *grouping) connect(may func(i int) bool, together func(i, j int) bool) {
 	lowest := make([]int, len(g.components)) // union-find, the lowest number is the root
 	for i := range lowest {
@@ -168,7 +169,7 @@ func (g *grouping) connect(may func(i int) bool, together func(i, j int) bool) {
 	}
 }
 
-// clusters are the members of each cluster, in run order, by their first member.
+// clusters returns the members of each cluster in run order. The clusters are ordered by their first member.
 func (g *grouping) clusters() [][]int {
 	members := make(map[int][]int)
 	var firsts []int

@@ -115,7 +115,8 @@ func (r *restorer) value(now, then digest.Value) digest.Value {
 	return digest.ObjectOf(fields)
 }
 
-// text returns then if filling in the placeholders of now can give then. Otherwise it returns now.
+// text returns the approved text then, if filling in the placeholders of the fresh text now can produce it. Otherwise it
+// returns now.
 func (r *restorer) text(now, then string) string {
 	parts := placeholder.Split(now, -1)
 	if len(parts) < 2 || then == "" || placeholder.MatchString(then) {

@@ -99,8 +99,8 @@ func uncoveredAfter(then, now attribute) string {
 	return otherValue(now.path, then.after, now.after)
 }
 
-// otherSensitivity reports a value that is sensitive in only one of the plans. Two sensitive values match, because the
-// code that computes them is approved.
+// otherSensitivity returns a reason if a value is sensitive in only one of the two plans, or "". Two sensitive values
+// match, because the code that computes them is approved.
 func otherSensitivity(then, now attribute) string {
 	switch {
 	case now.sensitive && !then.sensitive:
@@ -167,8 +167,8 @@ func (p memberPlan) outputAttributes() (all []attribute) {
 	return all
 }
 
-// unshownPart compares only the parts that change, because one output often collects the values of
-// many resources.
+// unshownPart describes the first changed part of an output that no approved value shows, or returns "". It compares part
+// by part, because one output often collects the values of many resources.
 func unshownPart(path string, shown []value, before, now value) string {
 	if before.covers(now) || slices.ContainsFunc(shown, func(then value) bool { return then.covers(now) }) {
 		return ""

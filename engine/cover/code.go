@@ -94,8 +94,8 @@ func runsCode(then, now terraform.RunsCode) string {
 	case !digest.Same(then.ProviderConfig, now.ProviderConfig):
 		return "its provider configuration differs"
 	case !now.ProviderConfig.IsZero():
-		// The digest covers the configuration's text. With a region from a variable or a local, the same text can point
-		// elsewhere.
+		// The digest covers only the text of the provider configuration. If that takes its region from a variable or a
+		// local, the same text can point elsewhere.
 		return "its provider configuration may evaluate to something else"
 	}
 	return ""

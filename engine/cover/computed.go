@@ -47,8 +47,8 @@ func Refreshed(approved, fresh Side) bool {
 	})
 }
 
-// coversAgain is PlanCoveredBy, but also accepts an unchanged member that waits for an upstream output. That member is
-// planned and approved again during the apply.
+// coversAgain is like PlanCoveredBy, but also accepts an unchanged member that waits for an upstream output. That member
+// is planned and approved again during the apply.
 func coversAgain(a, b Side, member string) bool {
 	if a.plan(member).Member.ReadsUnknown() && a.Fingerprint(member) != "" {
 		return a.Fingerprint(member) == b.Fingerprint(member)

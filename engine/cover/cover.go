@@ -41,7 +41,7 @@ type Merge struct {
 	Partial bool
 	// History explains, by member, a source that is not the approved one.
 	History map[string]History
-	// Held says, by member, which hold stopped it after this approval was given.
+	// Held says, by member, which hold stopped the member after this approval was given.
 	Held map[string]string
 	// Lacks says by member which owner, waiver or approval of other code this plan lacks.
 	Lacks map[string]string
@@ -55,7 +55,8 @@ type Merge struct {
 	Includes  []Included
 	Approvers []string
 	Quorum    int
-	// Reviewers take the place of Approvers for an included merge that is Deployed; see gate.Verdict.
+	// Reviewers are counted instead of Approvers for an included merge that is marked Deployed. They also have the authors
+	// who approved; see gate.Verdict.
 	Reviewers []string
 	// Timestamp is the time of the approval. OnTopOf lists the earlier commits whose unapplied changes the plan also shows.
 	Timestamp string
@@ -68,7 +69,7 @@ type Merge struct {
 	Side
 
 	older []*Merge // the plans that add up with this one
-	// lapsed are the members that LoseReliance added to Lacks.
+	// lapsed are the members that are in Lacks because an approval that this merge relied on is no longer valid.
 	lapsed []string
 }
 
@@ -133,7 +134,8 @@ func Decide(approved []Merge, fresh Side, nothing map[string]bool) Report {
 	return report
 }
 
-// byMember lists each member's approvals, up to the first merge whose plan cannot be read.
+// byMember lists the approved plans that include each member. It stops at the first merge whose plan cannot be read, and
+// returns that merge too.
 func byMember(approved []Merge) (plans map[string][]*Merge, unreadable *Merge) {
 	plans = map[string][]*Merge{}
 	for i := range approved {
@@ -198,7 +200,7 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if v := m.unwaived(now, code); v.Status != "" {
 		return v
 	}
-	// Last, because ending a hold does not help a member that is uncovered anyway.
+	// Check holds last, because ending a hold does not help a member that is uncovered anyway.
 	for _, plan := range append([]*Merge{m}, m.older...) {
 		if why := plan.Held[now.Member.Member]; why != "" {
 			return refuse(CodeHeld, why)
@@ -231,8 +233,8 @@ func (m *Merge) objection(member string) Verdict {
 	return Verdict{}
 }
 
-// UnderApproval is Decide for a plan whose own digest was approved. shown is the approval's
-// hash of sources, or "" if it names none.
+// UnderApproval is like Decide, for a plan whose own digest was approved. shown is the sources hash in the approval, or ""
+// if it has none.
 func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	approved := fresh
 	if !fresh.Has(shown) {
@@ -244,7 +246,7 @@ func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	return ByApproved(approved, fresh, nothing)
 }
 
-// ByApproved is Decide for a single approved plan, whose approval the caller has already checked.
+// ByApproved is like Decide, for a single approved plan whose approval the caller has already checked.
 func ByApproved(approved, fresh Side, nothing map[string]bool) Report {
 	return decideOne(Merge{Side: approved}, fresh, nothing)
 }
@@ -261,7 +263,8 @@ func decideOne(approved Merge, fresh Side, nothing map[string]bool) Report {
 	return report
 }
 
-// PlanCoveredBy is ByApproved for one member. A member that the fresh plan lacks is covered.
+// PlanCoveredBy reports whether the approved plan covers one member of the fresh plan, and if not, why. A member that the
+// fresh plan lacks is covered.
 func PlanCoveredBy(approved, fresh Side, member string) (ok bool, reason string) {
 	m, there := fresh.Doc.Member(member)
 	if !there {

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// change is an entry with its evidence.
+// change is a planned change to one resource, with the evidence that was stored about it.
 type change struct {
 	changeset.Entry
 
@@ -20,8 +20,8 @@ type change struct {
 	// computed and stable are as in terraform.ResourceEvidence.
 	computed digest.Value
 	stable   string
-	// hasEvidence and attempted describe the whole plan. Empty values do not mean that evidence is missing: the document
-	// may show everything.
+	// hasEvidence and attempted are true of the whole plan. An empty values field does not mean that evidence is missing,
+	// because the document may show everything.
 	hasEvidence, attempted bool
 	// created is the hash of the object that applying this change created. earlier are the changes to the same address by
 	// merges that applied first.
@@ -141,7 +141,8 @@ func otherObject(then, now change) string {
 	}
 	approved := then.object
 	if approved == "" && now.hasEvidence && !then.hasEvidence {
-		// The document has the ID of a replaced object, and the old values of an updated one.
+		// Without evidence, fall back on the document, which has the ID of a replaced object and the old values of an
+		// updated one.
 		approved, _ = then.attribute("id").before.Text()
 		showsOldValues := now.Action == changeset.Update || now.Action == changeset.Replace
 		needsID := !showsOldValues || now.Importing

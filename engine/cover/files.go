@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// changedKey is the key of the changed inputs in Side.Evidence. No member can have this name, so they count towards the
-// plan's hash but not towards a member's fingerprint, which must be the same at every gate.
+// changedKey is the key under which Side.Evidence stores the changed input files. No member can have this name, so the
+// files count towards the plan's hash but not towards a member's fingerprint, which must be the same at every gate.
 const changedKey = "(changed inputs)"
 
 // ChangedInputs returns the inputs of a member that the plan's change edits, adds or deletes. They are

@@ -44,7 +44,7 @@ func followsUp(then, now change) bool {
 	return uncoveredChange(then, now) == ""
 }
 
-// made reports whether the apply of a change created the object that a later one acts on.
+// made reports whether applying c created the object that a later change acts on.
 func (c change) made(later change) bool {
 	names := []string{later.object, terraform.ObjectHash(c.Address, later.object), later.hashed[objectPath].Before}
 	return c.created != "" && slices.Contains(names, c.created)

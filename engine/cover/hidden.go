@@ -41,8 +41,8 @@ func (p memberPlan) hashes() map[address]map[string]hashed {
 	return all
 }
 
-// with returns the attribute with its hashes. A hashed value was hidden by chant and not marked sensitive by Terraform,
-// so it must be compared.
+// with returns the attribute with the hashes of its hidden values. It clears the sensitive flag, because a value that
+// chant hid, and Terraform did not mark as sensitive, must still be compared.
 func (a attribute) with(h hashed) attribute {
 	if !h.exists() {
 		return a
@@ -57,7 +57,8 @@ func (a attribute) with(h hashed) attribute {
 
 func sharesKey(a, b hashed) bool { return a.key != "" && a.key == b.key }
 
-// samePlan is how hidden values are compared without a key. A plan's digest includes them.
+// samePlan reports whether two hidden values come from plans with the same digest. A digest covers the hidden values, so
+// this compares them when there is no hash key.
 func samePlan(a, b hashed) bool {
 	return a.plan != nil && b.plan != nil && digest.Same(*a.plan, *b.plan)
 }
@@ -87,7 +88,7 @@ func coversAfter(then, now attribute) bool {
 	return samePlan(then.hashed, now.hashed)
 }
 
-// oldAsNew returns an attribute whose new value is the old one of a.
+// oldAsNew returns an attribute whose new value is a's old value, so that old values can be compared like new ones.
 func (a attribute) oldAsNew() attribute {
 	old := attribute{after: value{known: a.before}, hashed: hashed{key: a.hashed.key}}
 	old.hashed.After = a.hashed.Before
@@ -95,7 +96,7 @@ func (a attribute) oldAsNew() attribute {
 	return old
 }
 
-// withBeforeOf returns a with an old value that equals the other's.
+// withBeforeOf returns a with its old value, and that value's hash, taken from other.
 func (a attribute) withBeforeOf(other attribute) attribute {
 	a.before = other.before
 	a.hashed.Before = other.hashed.Before
@@ -103,7 +104,8 @@ func (a attribute) withBeforeOf(other attribute) attribute {
 	return a
 }
 
-// withObjectOf returns the hashes of a creation as if it were an update of the other's object.
+// withObjectOf returns a copy of own with the hashes of the object's ID and region taken from other, so that a creation
+// compares like an update of that object.
 func withObjectOf(own, other map[string]hashed) map[string]hashed {
 	all := map[string]hashed{}
 	maps.Copy(all, own)

@@ -56,9 +56,9 @@ func otherInputs(then, now memberPlan, pending []memberPlan) string {
 	return ""
 }
 
-// showingInputs returns the further valid approvals whose overlay has the current value of an upstream output that the
-// used ones lack. They are needed because a later pull request is planned on the applied state, and so does not show
-// what an unapplied output changes.
+// showingInputs returns the valid approvals, beyond those in used, that were planned with the current value of an upstream
+// output that no plan in used had. They are needed because a later pull request is planned on the applied state, and so
+// does not show what an unapplied output changes.
 func showingInputs(approved, used []*Merge, now memberPlan) (more []*Merge) {
 	member := now.Member.Member
 	for _, m := range approved {

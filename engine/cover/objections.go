@@ -55,8 +55,8 @@ func (m *Merge) unwaived(now memberPlan, code *Merge) Verdict {
 	return Verdict{}
 }
 
-// coversAlone reports whether a plan showed every fresh effect. Approvals add up, but waivers do not: a denial
-// can have the same message for a larger plan.
+// coversAlone reports whether m's plan alone, without older plans, showed every effect of the fresh plan. Approvals add
+// up, but waivers do not: a denial can have the same message for a larger plan.
 func (m *Merge) coversAlone(now memberPlan) bool {
 	alone := *m
 	alone.older = nil

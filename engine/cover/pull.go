@@ -18,24 +18,25 @@ type History struct {
 	Others []Other
 }
 
-// Other is one change on the base branch.
+// Other is a change that the base branch made to a member's inputs after the pull request was approved.
 type Other struct {
 	// Approved is the plan of a valid approval of this code for the member and environment,
 	// or nil. Having had nothing to apply is no approval.
 	Approved *changeset.Document
-	// Evidence is the member's in that plan, if it has any.
+	// Evidence is the member's evidence in the Approved plan, if it has any.
 	Evidence *terraform.Evidence
-	// Pending reports that the change was not applied when the later plan began, which may include it.
+	// Pending reports that the change was still unapplied when the pull request was planned again, so the new plan may
+	// include it.
 	Pending bool
 }
 
-// AllApproved reports whether the source differs by approved code only.
+// AllApproved reports whether the member's source differs from the approved one only by code that has an approval.
 func (h History) AllApproved() bool {
 	return h.OwnChangesApproved && !slices.ContainsFunc(h.Others, func(o Other) bool { return o.Approved == nil })
 }
 
-// downloads returns the modules and providers that the approvals of the other changes had. An approval without evidence
-// is taken to have those that the code pins.
+// downloads returns the modules and providers in the approved plans of h.Others. An approval without evidence is taken to
+// have those that the code pins.
 func (h History) downloads(now memberPlan) (all []terraform.Download) {
 	for _, o := range h.Others {
 		if o.Evidence != nil {
@@ -100,7 +101,7 @@ func (p Pull) CoveredPart() Pull {
 	return p
 }
 
-// ForPull is Decide for a later plan of an approved pull request. Members that wait for an upstream output get no
+// ForPull is like Decide, for a later plan of an approved pull request. Members that wait for an upstream output get no
 // verdict, because they are approved during the apply.
 func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
 	p := Pull{Sources: map[string]string{}, Downloads: map[string][]terraform.Download{}, Joint: len(approved.Includes) > 0}

@@ -102,7 +102,8 @@ func SourcesHash(sources map[string]string) string {
 	return hashOf("chant-sources", fields)
 }
 
-// hashOf fails only for a number that a plan's digest has already refused. "" matches no approval.
+// hashOf returns the digest of fields, or "", which matches no approval. Hashing fails only for a number that the plan's
+// digest has already refused.
 func hashOf(kind string, fields map[string]digest.Value) string {
 	d, err := digest.Of(kind, digest.ObjectOf(fields))
 	if err != nil {
@@ -131,7 +132,7 @@ type memberPlan struct {
 
 	source, sourceV1 string
 	sameCode         []string
-	// applied are the plans that have applied since this one was made, and that it showed too.
+	// applied are the plans of earlier merges whose changes this plan also showed, and that have been applied since.
 	applied   []memberPlan
 	created   map[string]string // see Applied
 	evidence  *terraform.Evidence
@@ -154,7 +155,7 @@ func (s Side) plan(member string) memberPlan {
 	return p
 }
 
-// partOf is what a document says about one member.
+// partOf returns what a document says about one member.
 func partOf(doc *changeset.Document, member string) (part changeset.Part, there bool) {
 	m, there := doc.Member(member)
 	if !there {

@@ -2,8 +2,8 @@ package cover
 
 import "slices"
 
-// Sum is Decide for roots that apply separately, where all approvals since a root's last apply count together. Any one
-// of them can cover a change, unless a newer plan was made on top of it and so replaces it.
+// Sum is like Decide, for roots that apply separately, where all approvals since a root's last apply count together. Any
+// one of them can cover a change, unless a newer plan was made on top of it and so replaces it.
 func Sum(approved []Merge, fresh Side, nothing map[string]bool) Report {
 	report := Decide(approved, fresh, nothing)
 	plans, unreadable := byMember(approved)
@@ -23,8 +23,8 @@ func Sum(approved []Merge, fresh Side, nothing map[string]bool) Report {
 	return report
 }
 
-// addUp judges a member by its newest merge with changes, together with the older plans that no
-// newer one shows. The verdict is zero if there are none.
+// addUp judges a member by its newest approved plan with changes, together with the older plans whose changes no newer
+// plan shows. The verdict is zero if there are no such older plans.
 func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
 	member := now.Member.Member
 	newest := slices.IndexFunc(approved, func(m *Merge) bool { return !m.AtGate && !m.plan(member).idle() })
@@ -57,8 +57,8 @@ func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
 	return v, older
 }
 
-// effects returns the first effect of the fresh plan that neither the merge, its older plans nor the
-// pending ones showed.
+// effects describes the first effect of the fresh plan that neither m's plan, the older plans that add up with it, nor the
+// pending plans showed. It returns "" if there is none.
 func (m *Merge) effects(then, now memberPlan, pending ...memberPlan) string {
 	var older []memberPlan
 	for _, other := range m.older {

@@ -12,7 +12,7 @@ import (
 // themselves if an earlier release made it, or if the value was not sensitive yet. Only the unhidden form of
 // the fresh plan can be compared with it.
 
-// unhidden is a member's plan before that replacement.
+// unhidden is a member's plan before copies of sensitive values were replaced by placeholders.
 type unhidden struct {
 	entries  []changeset.Entry
 	evidence *terraform.Evidence

@@ -123,7 +123,7 @@ func (v value) coversAsSet(now value) bool {
 	return matchAll(open, rest)
 }
 
-// mayBeSet rules out strings that are not in the order in which Terraform prints a set.
+// mayBeSet reports whether a list may be a Terraform set. It cannot be if its strings are not sorted.
 func mayBeSet(list value) bool {
 	var texts []string
 	for i := range list.known.Len() {

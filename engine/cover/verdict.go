@@ -33,11 +33,11 @@ const (
 type Verdict struct {
 	Member string
 	Status Status
-	// By is the approval that covers the member. CodeBy is a newer one, if its code needs that too.
+	// By is the approval that covers the member. CodeBy is a newer approval, if that is needed for the member's code.
 	By, CodeBy *Merge
 	// Behind reports that the member is covered only once pending changes have been applied.
 	Behind bool
-	// Code and Reason say why it is uncovered.
+	// Code and Reason say why the member is uncovered.
 	Code   Code
 	Reason string
 }

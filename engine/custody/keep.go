@@ -65,7 +65,8 @@ func (c Claims) Keep(own []byte, change Change) []byte {
 	return own
 }
 
-// keepRepair believes only that a drift check has found nothing left to correct, which ends the repair.
+// keepRepair is Keep for the record of a repair. The only change that it believes is that a drift check has found nothing
+// left to correct, which ends the repair.
 func keepRepair(own []byte, change Change) []byte {
 	ours, ourErr := record.ParseRepair(own)
 	theirs, theirErr := record.ParseRepair(change.After)
@@ -81,8 +82,9 @@ func keepRepair(own []byte, change Change) []byte {
 	return ours.JSON()
 }
 
-// Leaves reports whether the version of others stays on the ledger, although the server believes another. A deployment
-// from the command line reads its own records again, and would stop if the server replaced them.
+// Leaves reports whether the server leaves another writer's version of a file on the ledger, although it believes the
+// version kept. A deployment from the command line reads its own records again, and would stop if the server replaced
+// them.
 func Leaves(path string, kept, theirs []byte) bool {
 	dir, env := record.Locate(path)
 	if dir == "_holds" {
@@ -111,7 +113,8 @@ func Concerns(env, path string) bool {
 	return ofEnv && name == env
 }
 
-// leavesRepair reports whether a repair is absent, or in an environment that the server does not apply.
+// leavesRepair reports whether others may write a repair's record: data is nil, or the repair is in an environment that
+// the server does not apply.
 func (c Claims) leavesRepair(data []byte) bool {
 	if data == nil {
 		return true

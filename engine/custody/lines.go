@@ -39,8 +39,9 @@ func linesOf(file []byte) [][]byte {
 	return lines
 }
 
-// gateLine admits another writer's line to a gate file, but not as one that came from the forge. Otherwise the server
-// would skip the comment that it names as already answered.
+// gateLine returns the form in which the server keeps a record that another writer added to a gate file, or nil to drop
+// it. It removes a claim that the record came from the forge, because the server would otherwise skip the comment that it
+// names as already answered.
 func (c Claims) gateLine(own, line []byte) []byte {
 	if slices.ContainsFunc(linesOf(own), func(kept []byte) bool { return bytes.Equal(kept, line) }) {
 		return nil // put back after a deletion that was never believed
@@ -53,8 +54,8 @@ func (c Claims) gateLine(own, line []byte) []byte {
 	return r.Line()
 }
 
-// waitingLine drops another writer's record of a waiting plan at a gate that the server decides, because it says which
-// plan an approval is for.
+// waitingLine returns another writer's record of a waiting plan, or nil to drop it if the server decides that gate. Such a
+// record says which plan an approval is for.
 func (c Claims) waitingLine(_, line []byte) []byte {
 	var waiting struct {
 		Op  string `json:"op"`

@@ -20,7 +20,8 @@ func ConfigFile(p project.Project) string {
 	return path.Join(p.Dir, "chant.config.json")
 }
 
-// fixedBy appends to the last finding one block that fixes them all, so that the user need not merge fragments.
+// fixedBy ends the last finding's message with one block of settings that fixes all the findings, so that the user need
+// not merge fragments.
 func fixedBy(block snippet.Block, all []Finding) []Finding {
 	for i := range all {
 		if i == len(all)-1 {
@@ -47,7 +48,7 @@ func newName(dir string, taken map[string]bool) string {
 	return name
 }
 
-// NewRoots declares directories, which are relative to the workspace, as roots of a project.
+// NewRoots returns the block of settings that declares directories, relative to the workspace, as roots of a project.
 func NewRoots(d *project.Declaration, p project.Project, dirs []string) snippet.Block {
 	taken := map[string]bool{}
 	claims := p.Claims()
@@ -95,7 +96,8 @@ func NewComponents(d *project.Declaration, env project.Env, names ...string) sni
 	return snippet.In(d.File, snippet.Envs(snippet.Env(env.Name, snippet.Set("components", snippet.Texts(slices.Concat(env.Components, names)...)))))
 }
 
-// ApplyOnMerge makes environments apply, with the ci.green that this needs.
+// ApplyOnMerge returns the block of settings that turns on applyOnMerge in environments, with the ci.green that this
+// needs.
 func ApplyOnMerge(d *project.Declaration, envs ...project.Env) snippet.Block {
 	var fields []snippet.Field
 	var names []string
@@ -121,8 +123,8 @@ func (f Facts) newMembers() snippet.Block {
 	return snippet.In(f.Declaration.File, snippet.Set("members", snippet.List(members...)))
 }
 
-// backendOf returns the advice to complete a root's backend. For a root from a root rule it must not suggest an entry
-// in terraform.roots, which would replace all its settings.
+// backendOf returns advice on adding the settings that a root's backend lacks. If a root rule declares the root, it does
+// not suggest an entry in terraform.roots, which would replace all of the root's settings.
 func (p Project) backendOf(root project.Root, lacks []string) string {
 	if root.Origin.Rule != "" {
 		return `add that to "backendConfig" or "backendFiles" of ` + root.Field() + " in " + root.File

@@ -31,9 +31,9 @@ type Facts struct {
 	Pipelines map[string]bool
 	// Unreported says, for each required check that a push would never start, why not.
 	Unreported map[string]string
-	// Unmatched are the entries that select nothing.
+	// Unmatched are the names and patterns in the declaration that select nothing.
 	Unmatched project.Problems
-	// Branches is nil if they are not known.
+	// Branches are the repository's branches, or nil if they are not known.
 	Branches []string
 	// Forge is "github" or "gitlab" if the remote is that hosted service.
 	Forge string
@@ -61,7 +61,7 @@ type Code struct {
 	StateInCheckout, Terragrunt         bool
 }
 
-// Finding is one obstacle. Its message ends with the fix.
+// Finding is one reason why a part of the workspace cannot deploy. Its message ends with the fix.
 type Finding struct {
 	Check, Member, File, Message string
 	// Info marks a finding that is not an error, because it may be deliberate.

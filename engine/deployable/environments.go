@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// applies reports whether merges apply. A pipeline's flag overrides the declaration.
+// applies reports whether merges are applied in an environment, by its applyOnMerge setting or by its CI pipeline.
 func (f Facts) applies(env project.Env) bool { return env.ApplyOnMerge || f.Pipelines[env.Name] }
 
 func (f Facts) pipelineApplies() bool {
@@ -21,7 +21,7 @@ func (f Facts) hasComponents(env project.Env) bool {
 	})
 }
 
-// recording finds the environments whose merges do not apply.
+// recording returns a finding for each environment in which merges are only recorded, and never applied.
 func (f Facts) recording() (all []Finding) {
 	var envs []project.Env
 	for _, env := range f.Envs {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// unmatched lists the first entries of each file that select nothing.
+// unmatched returns a finding for each name or pattern in the declaration that selects nothing, up to 20 for each file.
 func (f Facts) unmatched() (all []Finding) {
 	const most = 20
 	counts := map[string]int{}

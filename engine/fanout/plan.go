@@ -130,7 +130,8 @@ func (a Affected) Select(components []*project.Component) (graph.Selection, erro
 	}
 	unsure, more := claimants(components, a.Indeterminate)
 	selected := setOf(s.Order())
-	// Replace the graph's own list of indeterminate components, because the other tool has judged them.
+	// Replace the graph's own list of components that may have changed, because the tool that wrote the Affected list has
+	// judged them.
 	s.Indeterminate = slices.DeleteFunc(unsure, func(c string) bool { return selected[c] })
 	s.Unclaimed = slices.Concat(unclaimed, more)
 	slices.Sort(s.Unclaimed)

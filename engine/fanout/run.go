@@ -161,7 +161,7 @@ func (r *Run) Status(gated bool) Status {
 	return OK
 }
 
-// Record is how far the run came.
+// Record returns the run's progress, to store for a later run.
 func (r *Run) Record() Record {
 	return Record{Digest: r.Plan.Digest, Completed: r.Of(OK), Failed: r.Of(Fail), Outputs: r.Outputs(), Waves: r.Waves()}
 }

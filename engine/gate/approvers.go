@@ -103,8 +103,8 @@ func (a Approvers) nameNow(r Record) string {
 	return r.ResolvedBy
 }
 
-// check takes an account's current name and the name under which it approved, because the approver lists may still have
-// the old one.
+// check returns why an account may not approve, or the zero Reason. former is the name under which it approved, which the
+// approver lists may still have after a rename.
 func (a Approvers) check(principal, former string) Reason {
 	var account Account
 	if f := a.Forge; f != nil {

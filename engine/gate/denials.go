@@ -19,8 +19,8 @@ func (n Need) Lapsed(fresh cover.Side) bool {
 	return n.objection().ByPolicy() && !slices.ContainsFunc(fresh.Objections(n.Member), same)
 }
 
-// ForMerge converts the unmet needs of a pull request's gate to the values of [cover.Merge.Lacks] and
-// [cover.Merge.Unwaived].
+// ForMerge describes the unmet needs of a pull request's gate: missing owners by member, and unwaived policy denials by
+// finding ID. See [cover.Merge.Lacks] and [cover.Merge.Unwaived].
 func (v Verdict) ForMerge() (lacks, unwaived map[string]string) {
 	lacks = map[string]string{}
 	unwaived = map[string]string{}

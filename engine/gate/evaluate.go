@@ -31,11 +31,12 @@ type Query struct {
 
 	merges   []cover.Included // ReviewRule.Merges
 	deployed []cover.Included // ReviewRule.Unreviewed
-	// byMember lets the gate open although the approvers wrote some of those merges; see ReviewRule.Carried.
+	// byMember lets the gate open although the approvers wrote some of the merges above, because each member is then
+	// checked separately; see ReviewRule.Carried.
 	byMember bool
 }
 
-// Refusal is an approval of the plan asked about that was not counted.
+// Refusal says why an approval of the queried plan was not counted.
 type Refusal struct {
 	Reason string // for people
 }
@@ -71,7 +72,8 @@ func (q Query) undecided(lines []Record) Decision {
 	if foreignBlock {
 		d.Unenforced = append(d.Unenforced, "approval (quorum or policy) of the gate's pending record")
 	}
-	// A new pending record would hide the unenforced block from the next run.
+	// If the last pending record has an approval block that this version cannot enforce, write no new one, because it
+	// would hide that block from the next run.
 	d.NeedsPending = !foreignBlock && !waitsFor(d.Standing, q)
 	return d
 }

@@ -29,7 +29,7 @@ type Need struct {
 	// Idle reports that the member has nothing to apply. The gate can then open without this need, but does not approve the
 	// member's code.
 	Idle bool `json:"idle,omitempty"`
-	// Given are the people who count so far.
+	// Given are the people whose approval or waiver counts for this need so far.
 	Given []string `json:"given,omitempty"`
 	// NotBy names a merge that needs more approvers who did not write it.
 	NotBy string `json:"notBy,omitempty"`

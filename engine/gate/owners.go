@@ -12,12 +12,12 @@ import (
 
 // Owners are the facts that decide whether a plan has the owners and waivers that it needs. The zero value needs none.
 type Owners struct {
-	// Asked has the sources and commits of the plan in question. Needs are that plan's needs.
+	// Asked has the sources and commits of the plan at the gate. Needs are the owners and waivers that this plan needs.
 	Asked Record
 	Needs []Need
 	// NeedsOf returns the needs of the plan that an approval or a waiver was given for.
 	NeedsOf func(Record) []Need
-	// Related has the lines of the gate files of the ops in Query.Related.
+	// Related has the gate records of the ops in Query.Related.
 	Related []Record
 	// Below are the unapproved merges that a pull request's plan includes. Each needs owners who did not write it.
 	Below []cover.Included
@@ -265,7 +265,7 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 	v.Rejected = slices.DeleteFunc(v.Rejected, func(r Rejection) bool { return slices.Contains(Names(v.Partial), r.Approver) })
 }
 
-// hasQuorumFor reports whether enough users approved the plan with asked's digest and sources.
+// hasQuorumFor reports whether enough users approved the plan whose digest and sources are in the record asked.
 func (v *Verdict) hasQuorumFor(asked Record) bool {
 	if v.Open {
 		return true

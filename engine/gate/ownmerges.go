@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// keys identify a need across plans. A need from CODEOWNERS is named after a changed file, which can differ between
-// plans, so its list of owners is a key too.
+// keys returns the strings that identify a need across plans. A need from CODEOWNERS is named after a changed file, which
+// can differ between plans, so its list of owners is a key too.
 func (n Need) keys() []string {
 	keys := []string{"rule " + n.Rule}
 	if n.Finding == "" {
@@ -18,7 +18,8 @@ func (n Need) keys() []string {
 	return keys
 }
 
-// NeedKeys returns [cover.Included.Needs] for a plan's needs. It is never nil.
+// NeedKeys returns the sorted keys that identify a plan's needs across plans, for [cover.Included.Needs]. The result is
+// never nil.
 func NeedKeys(needs []Need) []string {
 	keys := []string{}
 	for _, n := range needs {
@@ -28,8 +29,8 @@ func NeedKeys(needs []Need) []string {
 	return slices.Compact(keys)
 }
 
-// isOf reports whether the merge's own plan had this need. If its needs are unknown, it is assumed to have had it,
-// unless it had nothing to apply.
+// isOf reports whether the plan of merge m had this need. If m's needs are unknown, it reports true unless m had nothing
+// to apply.
 func (n Need) isOf(m cover.Included) bool {
 	if m.Needs == nil {
 		return !m.Deployed
@@ -37,8 +38,8 @@ func (n Need) isOf(m cover.Included) bool {
 	return slices.ContainsFunc(n.keys(), func(key string) bool { return slices.Contains(m.Needs, key) })
 }
 
-// mergesOf returns the merges whose authors do not count towards a need: those whose own plans had it. If none had it,
-// as when only their sum selects an owner rule, it returns all of the gate's merges that changed the member, and
+// mergesOf returns the merges whose authors cannot meet a need: those whose own plans had that need. If none had it, as
+// when only their combined changes match an owner rule, it returns all of the gate's merges that changed the member, and
 // ignores their earlier approvals.
 func (q Query) mergesOf(f Facts, n Need) []cover.Included {
 	elsewhere := func(m cover.Included) bool { return !m.Changed(n.Member) }

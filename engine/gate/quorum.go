@@ -47,7 +47,8 @@ func (q Query) lacksQuorum(b ballot, ballots []ballot) bool {
 	return !q.byMember && len(q.unreviewed(all, ballots)) > 0
 }
 
-// reviewers names the supporters of r, plus the users who were refused only because they are authors or gave no review.
+// reviewers names the users whose approval of the same plan as r counts, plus those who were refused only because they are
+// authors or gave no review.
 func (q Query) reviewers(r Record, ballots []ballot) []string {
 	ballots = slices.Clone(ballots)
 	for i, b := range ballots {

@@ -27,13 +27,14 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// The kinds of line. A resolution is written with no kind.
+// The values of Record.Kind. An approval or a waiver is written with no kind.
 const (
 	KindPending    = "pending"
 	KindResolution = "resolution"
 )
 
-// The origins of a line that a person wrote.
+// The values of Record.Origin for a record that a person made: on the command line, or by a comment or review on the
+// forge.
 const (
 	OriginCLI   = "cli"
 	OriginForge = "forge"
@@ -55,7 +56,7 @@ type Record struct {
 	Note, URL   string
 	Origin      string // channel of the writer: cli, forge, mcp, acp
 
-	// The next fields belong to pending records and revocations.
+	// The next fields are set only in pending records and revocations.
 	ExpiresAt   string
 	Description string
 	RunID       string
@@ -81,7 +82,8 @@ type Record struct {
 	Head, Base string
 	// Waives, if set, makes the line a waiver of the finding with that ID. A waiver is not an approval.
 	Waives string
-	// Fingerprints are those of the plan's needs, separated by spaces, if the plan itself could not be stored.
+	// Fingerprints has the [Need.Fingerprint] values of the approved plan, separated by spaces. It is set if the plan
+	// itself could not be stored.
 	Fingerprints string
 	// Confirmation is the server's proof that it read the approval from the forge.
 	Confirmation string
@@ -108,7 +110,7 @@ func (r Record) SamePerson(other Record) bool {
 // HeadOnly reports whether the approval identifies its code only by commits, because its plan was not stored.
 func (r Record) HeadOnly() bool { return r.Sources == "" && r.Head != "" }
 
-// Approver is what a resolution says about who approved.
+// Approver is what an approval record says about the kind and the roles of its approver.
 type Approver struct {
 	Kind  string // human or agent
 	Roles []string
@@ -247,7 +249,7 @@ func (p *fieldReader) optional(name string) string {
 	return s
 }
 
-// number is 0 for a field that is missing or no integer.
+// number returns an integer field, or 0 if it is missing or not an integer.
 func (p *fieldReader) number(name string) int64 {
 	text, _ := p.v.Get(name).MarshalJSON()
 	n, _ := strconv.ParseInt(string(text), 10, 64)
@@ -331,7 +333,7 @@ func (r Record) Line() []byte {
 	text("fingerprints", r.Fingerprints)
 	text("confirmation", r.Confirmation)
 	text("expiresAt", r.ExpiresAt)
-	// What a reader requires is written even when it is empty.
+	// Write the fields that ParseLine requires even when they are empty.
 	switch {
 	case r.IsResolution():
 		fields["resolvedBy"] = digest.StringOf(r.ResolvedBy)

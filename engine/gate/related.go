@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Related names the other ops, commits and pull requests, that one apply deploys. An owner's approval or a waiver at a
-// gate of one of those commits still counts for a member whose plan is unchanged, because a gate's digest changes as
+// Related names the ops of the other commits and pull requests that one apply deploys. An owner's approval or a waiver at
+// a gate of one of those commits still counts for a member whose plan is unchanged, because a gate's digest changes as
 // other members join and leave it. So does a waiver on one of the pull requests.
 type Related struct {
 	Ops []string
@@ -15,8 +15,8 @@ type Related struct {
 	Used func(op, member string) bool
 }
 
-// relatedActs returns the approvals and waivers of the related ops, except those that any revocation among these ops
-// follows.
+// relatedActs returns the approvals and waivers at the related ops, except those that are followed by a revocation at any
+// of these ops.
 func (q Query) relatedActs(f Facts) (acts []Record) {
 	for _, r := range f.Owners.Related {
 		_, _, ofPull := project.PullOf(r.Op)

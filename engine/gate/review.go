@@ -62,7 +62,7 @@ type ReviewRule struct {
 	Carried map[string][]string
 }
 
-// lacks says, by member, which of its merges has too few approvers other than its authors.
+// lacks says, for each member that has one, which of its merges has too few approvers who did not write that merge.
 func (r ReviewRule) lacks(v Verdict) map[string]string {
 	lacks := map[string]string{}
 	for member, commits := range r.Carried {
@@ -87,7 +87,8 @@ func (r ReviewRule) MayReview(principal string, refused Code) bool {
 	return reviewsOthers(refused) && slices.ContainsFunc(r.Unreviewed, func(m cover.Included) bool { return m.ApprovedBy([]string{principal}, 1) })
 }
 
-// reviewsOthers reports whether a person who is refused for a reason may still review what others have written.
+// reviewsOthers reports whether a person whose approval was refused with this code still counts as a reviewer of code that
+// others wrote.
 func reviewsOthers(refused Code) bool { return refused == CodeAuthor || refused == CodeNoReview }
 
 func (r ReviewRule) check(principal string) Reason {

@@ -13,7 +13,7 @@ import (
 
 // Facts are everything that a gate is decided from.
 type Facts struct {
-	// Lines are the op's gate file, in file order.
+	// Lines are the records in the op's gate file, in file order.
 	Lines []Record
 	// Approvers needs the forge's data only for the users that [Candidates] returns.
 	Approvers Approvers
@@ -30,8 +30,8 @@ type Facts struct {
 
 	// Plan is the plan to apply. Without Plan and Pull, the digest alone decides.
 	Plan *Plan
-	// Pull compares a pull request's plan with the Basis of a verdict on the digest alone. It
-	// can let an approval of an earlier digest count.
+	// Pull compares a pull request's current plan with its approved plan, which is the Basis of a first verdict on the
+	// digest alone. It can let an approval of an earlier digest count.
 	Pull   *cover.Pull
 	Owners Owners
 }
@@ -61,7 +61,7 @@ type Verdict struct {
 	// Basis is the approval that the plan is compared with: the newest eligible one of the digest, or else of any digest.
 	// It is nil if there is none, or if the gate has a setting that this version cannot enforce.
 	Basis *Record
-	// Cover is the result of that comparison for Facts.Plan.
+	// Cover is the result of comparing Facts.Plan with the Basis.
 	Cover cover.Report
 	// ByDigest is the decision before sources are compared. It never permits an apply.
 	ByDigest Decision
@@ -132,7 +132,8 @@ func (q Query) verdict(f Facts) Verdict {
 			refused = firstReason(refused, reason)
 		case reason.Code != CodeRevoked:
 		case q.matches(*r) || len(v.Rejected) == 0:
-			// The newest approval could have covered this plan even with another digest.
+			// Report the revocation of the newest approval even if its digest differs, because it could have covered this
+			// plan.
 			revoked = firstReason(revoked, reason)
 		}
 		v.reject(*r, reason)
@@ -211,7 +212,8 @@ func Candidates(q Query, f Facts) []Record {
 	return append(out, q.relatedActs(f)...)
 }
 
-// inadmissible makes the checks that need no data from the forge.
+// inadmissible returns why an approval does not count, from the checks that need no data from the forge, or the zero
+// Reason.
 func (f Facts) inadmissible(r Record) Reason {
 	switch {
 	case r.ResolvedBy == "":
@@ -243,7 +245,7 @@ func (q Query) ineligible(r Record, key string, f Facts) Reason {
 	return reason
 }
 
-// compare sets Basis and Cover, and returns why the basis does not approve the plan.
+// compare sets v.Basis and v.Cover. It returns why the approval in Basis does not cover the plan, or the zero Reason.
 func (v *Verdict) compare(q Query, f Facts) (reason Reason) {
 	d := v.ByDigest
 	if len(d.Unenforced) > 0 {
@@ -281,7 +283,8 @@ func (q Query) checkPlan(p Plan, approval Record) (cover.Report, Reason) {
 	return report, reason
 }
 
-// explain adds the eligible approvals that are neither counted nor partial to Rejected.
+// explain adds to v.Rejected, each with its reason, the approvals by eligible users that are in neither Counted nor
+// Partial.
 func (v *Verdict) explain(q Query, eligible []*Record, mismatch Reason) {
 	for _, r := range eligible {
 		switch same := v.Basis != nil && sameSubject(*r, *v.Basis); {

@@ -135,9 +135,9 @@ func (g *index) canGoFirst(selected []bool, canary map[int]bool) error {
 	return nil
 }
 
-// waves layers the selected components: each wave holds those whose selected
-// dependencies are all in earlier waves. Canary components form the first wave
-// and dependencies on them count as met. Each order is layered separately.
+// waves divides the selected components into waves: each wave holds those whose selected dependencies are all in earlier
+// waves. Canary components form the first wave, and dependencies on them count as met. Components with different values of
+// the order setting never share a wave.
 func (g *index) waves(selected []bool, canary map[int]bool) [][]string {
 	orders := Orders(g.components)
 	sameOrder := func(i, j int) bool { return orders[g.components[i].Name] == orders[g.components[j].Name] }

@@ -8,11 +8,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Order has the order of each component, by name. In a run, a component waits for all that have a lower one.
+// Order has each component's order setting, a number, by name. In a run, a component waits for all components with a lower
+// number.
 type Order map[string]int
 
-// Orders gives each enabled component its own order, or the highest among its dependencies if that is higher.
-// So an order never contradicts a dependency. The result is nil if no component has an order.
+// Orders returns each enabled component's order setting, raised to the highest among its dependencies, so that it never
+// contradicts a dependency. The result is nil if no component has that setting.
 func Orders(components []*project.Component) Order {
 	if !slices.ContainsFunc(components, func(c *project.Component) bool { return c.Order != 0 && !c.Disabled }) {
 		return nil
@@ -32,7 +33,8 @@ func Orders(components []*project.Component) Order {
 	return orders
 }
 
-// Split divides waves so that each has one order, and those of lower orders come first.
+// Split divides each wave by the order setting of its components, so that a wave has only one value. Waves with lower
+// values come first.
 func (o Order) Split(waves [][]string) [][]string {
 	if len(o) == 0 {
 		return waves

@@ -45,8 +45,8 @@ func decidingRun(attempts []CheckRun) CheckRun {
 	return kept
 }
 
-// replaces reports whether r takes the place of kept, which is not newer. Of two runs with one ID, the one that does
-// not pass counts. A skipped or cancelled run on another ref says nothing about the commit.
+// replaces reports whether check run r counts instead of kept, which is not newer. Of two runs with one ID, the one that
+// does not pass counts. A skipped or cancelled run on another ref says nothing about the commit.
 func replaces(r, kept CheckRun) bool {
 	noVerdict := skipped(r) || r.Conclusion == "cancelled"
 	switch {

@@ -9,8 +9,8 @@ import (
 // IsTag reports whether ref names a green or revoked tag.
 func IsTag(ref string) bool { return tagPattern.MatchString(strings.TrimPrefix(ref, "refs/tags/")) }
 
-// BeforeTag drops the runs of pushes that followed a commit's green tag. Where the forge
-// does not name the pushed ref, that is the only sign that the tag started them.
+// BeforeTag returns the check runs without those of pushes after the commit's green tag. Pushing the tag can start checks
+// itself, and if the forge does not name the pushed ref, only their order shows that.
 func BeforeTag(commit string, tags []Tag, runs []CheckRun) []CheckRun {
 	i := slices.IndexFunc(tags, func(t Tag) bool { return t.Name == GreenPrefix+commit })
 	if i < 0 {

@@ -127,7 +127,7 @@ func annotation(subject string, body any) string {
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", "  ")
 	if err := enc.Encode(body); err != nil {
-		// Strings, numbers and lists of them always encode.
+		// This cannot happen, because the body has only strings, numbers and lists of them.
 		return subject + "\n"
 	}
 	return subject + "\n\n" + buf.String()

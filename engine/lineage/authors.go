@@ -61,7 +61,8 @@ func throughOutputs(r rootstate.Range, part Part) []record.Merge {
 	})
 }
 
-// Readers returns [record.Merge.Readers] for a plan, which may be nil.
+// Readers returns the roots whose changes a plan cannot show, because they read an output that is not known yet. doc may
+// be nil. See [record.Merge.Readers].
 func Readers(doc *changeset.Document) (roots []string) {
 	for _, m := range cmp.Or(doc, &changeset.Document{}).Members {
 		if m.ReadsUnknown() || m.Provisional {
@@ -71,7 +72,7 @@ func Readers(doc *changeset.Document) (roots []string) {
 	return roots
 }
 
-// Feeds returns [record.Merge.Feeds] for a plan.
+// Feeds returns the roots that were planned with the new, unapplied value of an upstream output. See [record.Merge.Feeds].
 func Feeds(plan cover.Side) (roots []string) {
 	for _, root := range slices.Sorted(maps.Keys(plan.Evidence)) {
 		if e := plan.Evidence[root]; e != nil && len(e.Overlay) > 0 {
@@ -177,7 +178,7 @@ func Closest(r rootstate.Range, root string) (from []record.Merge) {
 	return from
 }
 
-// Join adds the merges that a list lacks.
+// Join returns merges with those of more appended that it lacks.
 func Join(merges, more []record.Merge) []record.Merge {
 	for _, m := range more {
 		if !Includes(merges, m) {

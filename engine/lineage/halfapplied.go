@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Remaining returns the range without the changes that failed runs have already applied.
+// Remaining returns the unapplied merges in r without the changes that failed runs have already applied.
 func Remaining(r rootstate.Range, runs []record.Changes) rootstate.Range {
 	applied := appliedParts(runs)
 	r.Merges = slices.Clone(r.Merges)

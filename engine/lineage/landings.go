@@ -20,7 +20,7 @@ type Commit struct {
 type Landing struct {
 	From, To string
 	Merge    *record.Merge
-	// Applied is the apply that deployed it, if that apply's commit is in the same list.
+	// Applied is the apply that deployed the landing, if that apply's commit is among those given to Landings.
 	Applied *record.Apply
 }
 
@@ -44,8 +44,8 @@ func Landings(line []Commit) (all []Landing) {
 	return all
 }
 
-// OnTopOf returns base and the older commits, whose unapplied changes a plan made on base also shows. commits is newest
-// first.
+// OnTopOf returns base and the commits older than it. A plan made on base also shows their unapplied changes. commits is
+// newest first.
 func OnTopOf(commits []string, base string) []string {
 	if i := slices.Index(commits, base); i >= 0 {
 		return commits[i:]
@@ -53,8 +53,8 @@ func OnTopOf(commits []string, base string) []string {
 	return nil
 }
 
-// Carried returns the stored records of the merges that are known to affect one of the roots, and that it has not
-// applied yet.
+// Carried returns the records of the merges that are known to affect one of the roots, and that this root has not applied
+// yet.
 func Carried(s rootstate.Span, roots []string) (carried []record.Merge) {
 	for _, m := range s.Merges {
 		carries := func(root string) bool {

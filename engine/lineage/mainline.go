@@ -23,7 +23,7 @@ const (
 	MarkEnd
 )
 
-// CommitRun is a commit and the first parents below it, Len commits in all.
+// CommitRun is a chain of Len commits, which starts at Top and follows first parents.
 type CommitRun struct {
 	Top string
 	Len int
@@ -32,7 +32,8 @@ type CommitRun struct {
 // BranchRecords is what the ledger says about a branch.
 type BranchRecords struct {
 	Marks map[string]Mark
-	// Timestamp returns when a marked commit was recorded. It is called only where no path passes every mark.
+	// Timestamp returns when a marked commit was recorded. It is called only if no single path passes through every marked
+	// commit.
 	Timestamp func(commit string) string
 }
 
@@ -102,8 +103,8 @@ func (f mainlineFinder) trailOf(commit string) *trail {
 	return t
 }
 
-// compare weighs the marks that two trails do not share. Both have some if a pull request brings back commits that a
-// force push removed. The trail with the newer record then wins, however many marks the other has.
+// compare orders two trails by the marks that they do not share. Each has such marks if a pull request brings back commits
+// that a force push removed. The trail with the newer record then wins, however many marks the other has.
 func (f mainlineFinder) compare(a, b *trail) int {
 	var onlyA, onlyB evidence
 	for a != b {
@@ -126,7 +127,7 @@ func (f mainlineFinder) compare(a, b *trail) int {
 
 type evidence struct {
 	sum, strongest Mark
-	// newest is the first commit with the strongest mark.
+	// newest is the newest commit that has the strongest mark.
 	newest string
 }
 

@@ -27,7 +27,7 @@ func NamesOf(merges []record.Merge) Names {
 	return n
 }
 
-// In returns the name that a root had in a run.
+// In returns the name that a current root had at the time of a run.
 func (n Names) In(run record.Changes, root string) string {
 	at := cmp.Or(n.recorded[run.Commit], run.Timestamp)
 	for _, m := range n.renames {
@@ -61,7 +61,7 @@ func (n Names) Now(run record.Changes, root string) string {
 	return root
 }
 
-// Had is In for a current root. It returns "" if the name belonged to another root in that run.
+// Had is like In, but returns "" if the resulting name belonged to a different root in that run.
 func (n Names) Had(run record.Changes, root string) string {
 	if name := n.In(run, root); n.Now(run, name) == root {
 		return name

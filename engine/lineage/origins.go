@@ -109,7 +109,7 @@ func (all Origins) edits(of changeset.Entry) (entries []changeset.Entry) {
 	return entries
 }
 
-// repeats reports whether a planned change equals an earlier one. A change that restores overwritten values counts as
+// repeats reports whether the planned change e equals one in earlier. A change that restores overwritten values counts as
 // new only if those values were applied in the end.
 func repeats(e, applied changeset.Entry, earlier []changeset.Entry) bool {
 	if len(earlier) > 0 && sameChange(e, applied) {
@@ -118,7 +118,7 @@ func repeats(e, applied changeset.Entry, earlier []changeset.Entry) bool {
 	return slices.ContainsFunc(earlier, func(other changeset.Entry) bool { return sameChange(e, other) })
 }
 
-// adds reports whether a planned change has a part of the applied one that the others lack.
+// adds reports whether the planned change e has an action or a value of the applied change that none of the others has.
 func adds(e, applied changeset.Entry, others []changeset.Entry) bool {
 	isNew := func(has func(changeset.Entry) bool) bool { return has(applied) && !slices.ContainsFunc(others, has) }
 	return isNew(func(other changeset.Entry) bool { return other.Action == e.Action }) ||
@@ -129,7 +129,8 @@ func adds(e, applied changeset.Entry, others []changeset.Entry) bool {
 		})
 }
 
-// sameChange treats sensitive values as different, because they are not stored.
+// sameChange reports whether two entries make the same change. It treats sensitive values as different, because they are
+// not stored.
 func sameChange(a, b changeset.Entry) bool {
 	return a.Action == b.Action && slices.EqualFunc(a.Attributes, b.Attributes, func(x, y changeset.Attribute) bool {
 		visible := !x.Sensitive && !y.Sensitive

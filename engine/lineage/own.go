@@ -32,7 +32,7 @@ func (o Others) HasRoot(root string) bool {
 	return inherited
 }
 
-// Share records that a part combines the pull request's own change with changes of the merges.
+// Share records that a part of the plan combines the pull request's own change with changes of the given merges.
 func (o Others) Share(part Part, merges []record.Merge) {
 	if len(merges) > 0 {
 		o[part.Share()] = merges
@@ -63,7 +63,8 @@ type Plan struct {
 	// Base has the unapplied merges that the plan was made on, and how far each root has applied them.
 	Base rootstate.Range
 	// Runs are the applies at the commits of Base, and Approved has the approved plans of its merges by commit. They tell
-	// what a failed apply left, and are needed only if Split finds a shared change without them.
+	// what a failed apply left undone. Callers need to set them only if Split, without them, finds a change shared with
+	// another merge.
 	Runs     []record.Changes
 	Approved map[string]cover.Side
 	// Waiting has, by commit, the changes in the plans that have waited at the gates of those applies. They matter
@@ -129,9 +130,10 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 	return unlisted(p.Base, part.Root)
 }
 
-// leftBy returns the merges that cause a change which their records do not list. It may be the deposed object of a
-// failed replacement, the revert of something that was applied meanwhile, or the result of a changed upstream output.
-// If the pull request could have caused it too, the last counts only if an earlier apply already waited with it.
+// leftBy returns the unapplied merges that cause a change although their records do not list it. The change may destroy
+// the deposed object of a failed replacement, revert something that was applied meanwhile, or follow from a changed
+// upstream output. If the pull request could also be the cause, an output counts only if the change has already waited at
+// an earlier gate.
 func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	part := report.PartOf(e)
 	reverts := undoing(p.Base, part)
@@ -153,7 +155,7 @@ func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	return Causes(p.Base, part.Root)
 }
 
-// hasWaited reports whether a change was at a gate of a commit that its root has yet to apply.
+// hasWaited reports whether the same change was in a plan at the gate of a commit that its root has yet to apply.
 func (p Plan) hasWaited(e changeset.Entry) bool {
 	same := func(then changeset.Entry) bool {
 		return report.PartOf(then) == report.PartOf(e) && effectOf(then, "") == effectOf(e, "")
@@ -175,7 +177,7 @@ func undoing(r rootstate.Range, part Part) []record.Merge {
 	return nil
 }
 
-// addUndone marks the unapplied changes that the plan no longer has, so that they are not credited to
+// addUndone marks in own the changes of unapplied merges that this plan no longer has, so that they are not credited to
 // their first author if they return.
 func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 	for _, root := range p.Changed {
@@ -223,7 +225,8 @@ func NotIn(m record.Merge, doc *changeset.Document) Others {
 	return others
 }
 
-// effectOf identifies what an entry does. Sensitive values are not in a plan, so the root's source stands for them.
+// effectOf returns an entry's action and a hash of its new values. Sensitive values are not in a plan, so the hash of the
+// root's source stands in for them.
 func effectOf(e changeset.Entry, source string) string {
 	var text strings.Builder
 	for _, a := range e.Attributes {

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// Without returns the names that are not among these.
+// Without returns the items of names that are not in these.
 func Without(names, these []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return slices.Contains(these, n) })
 }
 
-// Among returns the names that are also in these.
+// Among returns the items of names that are also in these.
 func Among(names, these []string) []string { return Without(names, Without(names, these)) }
 
 // Union appends the items of more that names lacks.

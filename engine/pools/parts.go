@@ -37,11 +37,11 @@ func Parts(order []string, needs func(component string) []string) [][]string {
 	return parts
 }
 
-// Last is the lowest priority in River, the job queue.
+// Last is the lowest priority of a job in River, the library that provides the job queue.
 const Last = 4
 
-// Priority returns the job priority for the part with an index, where 1 runs first. The first parts of every plan go
-// before the later parts of any, so a small plan does not wait for a large one.
+// Priority returns the job priority for the part of a plan at an index of [Parts], where 1 runs first. The first parts of
+// every plan go before the later parts of any, so a small plan does not wait for a large one.
 func Priority(index int) int {
 	priority := 1
 	for limit := 8; index >= limit && priority < Last; limit *= 4 {

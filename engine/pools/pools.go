@@ -39,8 +39,8 @@ func (l Layout) Works() string {
 	return l.Own
 }
 
-// Queue returns a pool's queue for one kind of work. A job without a pool, and any job without
-// a mapping, is in the queue that is named after the work alone.
+// Queue returns the name of a pool's queue for one kind of work. If pool is "", or the operator maps no environments to
+// pools, the name is just that of the work.
 func (l Layout) Queue(work, pool string) string {
 	if !l.Mapped || pool == "" {
 		return work
@@ -60,7 +60,7 @@ func (l Layout) Queues(work string) (queues []string) {
 	return queues
 }
 
-// Split is the reverse of Queue.
+// Split returns the kind of work and the pool in a queue's name. It is the inverse of Queue.
 func (l Layout) Split(queue string) (work, pool string) {
 	work, pool, _ = strings.Cut(queue, "-")
 	if !l.Mapped && pool == "" {

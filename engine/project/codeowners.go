@@ -208,12 +208,12 @@ func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 	return false
 }
 
-// ofRoot returns the owners of a directory's main.tf, whether or not that exists.
+// ofRoot returns the CODEOWNERS lines that apply to a directory's main.tf, whether or not that file exists.
 func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(dir, "main.tf")) }
 
-// of returns the lines that apply to a file, each of which needs the approval of one of its owners: every matching
-// regular expression, or the last matching glob of each section. A line that matches only if case is ignored adds its
-// owners, and never replaces others.
+// of returns the CODEOWNERS lines that apply to a file, each of which needs the approval of one of its owners: every
+// matching regular expression, or the last matching glob of each section. A line that matches only if case is ignored adds
+// its owners, and never replaces others.
 func (c *CodeOwners) of(file string) []ownersEntry {
 	var exact, anyCase []ownersEntry
 	for _, at := range c.candidates(file) {

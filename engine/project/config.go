@@ -49,7 +49,8 @@ type Root struct {
 	BackendFiles []string `json:"backendFiles,omitempty"`
 	// DependsOn lists the components that this root applies after, if it has no component file.
 	DependsOn []string `json:"dependsOn,omitempty"`
-	// Order makes the root wait for those of a lower order in the same run. Unlike DependsOn, it adds no root to a plan.
+	// Order makes the root wait for the roots with a lower Order in the same run. Unlike DependsOn, it adds no root to a
+	// plan.
 	Order int `json:"order,omitempty"`
 	// Parallelism is Terraform's -parallelism for its plans and applies; 0 is the default.
 	Parallelism int `json:"parallelism,omitempty"`

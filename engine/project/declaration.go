@@ -62,7 +62,7 @@ type Phase struct {
 type Identity struct {
 	Attribution string              `json:"attribution"` // "any" or "identified"
 	Gates       map[string]GateRule `json:"gates"`
-	// Signers are the keys in SignersFile. Named are their principals and the holders of roles.
+	// Signers are the keys listed in SignersFile. Named are the principals that have a key or a role.
 	Signers     []Signer `json:"signers,omitempty"`
 	SignersFile string   `json:"signersFile,omitempty"`
 	Named       []string `json:"named,omitempty"`
@@ -72,7 +72,7 @@ type Identity struct {
 // class allows any listed signer.
 type GateRule struct {
 	Class string `json:"class,omitempty"`
-	// CommandLine says that only a command's flag names the gate.
+	// CommandLine says that the gate is not declared anywhere, and that only a --gate or --wave-gate flag names it.
 	CommandLine bool `json:"commandLine,omitempty"`
 }
 
@@ -94,7 +94,7 @@ type Bot struct {
 	Authors map[string]string
 	// HasDefaults reports that x-bot.defaults is declared. Its values are already merged into Envs.
 	HasDefaults bool
-	// CombinedNote is "note": "combined".
+	// CombinedNote reports that x-bot.note is "combined": a pull request gets one note for all environments.
 	CombinedNote bool
 }
 
@@ -141,7 +141,8 @@ type Env struct {
 	Components []string `json:"components,omitempty"`
 	// ByRoot is "applyBy": "root", under which roots advance separately.
 	ByRoot bool `json:"byRoot,omitempty"`
-	// After names the environments that apply each change first, and Wait is the time after those.
+	// After names the environments that must apply each change first. Wait is how long this one then waits before it
+	// applies the change.
 	After EnvNames      `json:"after,omitempty"`
 	Wait  time.Duration `json:"wait,omitempty"`
 	// MergeApproves is "minApprovals": 0, under which merging a pull request approves its plan. Without it, a MinApprovals

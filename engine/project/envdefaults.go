@@ -57,8 +57,8 @@ func (e *Env) derive(alone bool) {
 	}
 }
 
-// checkEarlierApply refuses an environment that waits for one whose applies are off only by inheritance. That happens
-// when a team turns them on in the wrong order.
+// checkEarlierApply refuses an environment that applies on merge after one that does not, unless the earlier one sets
+// "applyOnMerge": false itself. That happens when a team turns on applyOnMerge in the wrong order.
 func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	for i, e := range envs {
 		for _, name := range e.After {
@@ -72,8 +72,8 @@ func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	}
 }
 
-// checkDerivedGates refuses an entry of identity.gates that matches no gate because the gates' names are derived from
-// their environments.
+// checkDerivedGates refuses the default gate's name in identity.gates if no environment has that gate, because
+// x-bot.defaults derives each gate's name from its environment.
 func (r *reader) checkDerivedGates(d *Declaration, identity *Node) {
 	if d.HasEnvs() && d.Bot.HasDefaults && slices.Contains(sharedGates(d.Identity, d.Bot.Envs), DefaultGate) {
 		r.fail(identity.Line, "identity.gates."+DefaultGate, fmt.Sprintf("name each environment's gate, such as %q", d.Bot.Envs[0].Gate), "no environment has this gate")

@@ -20,7 +20,7 @@ func (r Rule) withEntry(member, of string, entry ownersEntry) Rule {
 	return r
 }
 
-// asksAsMuch reports whether meeting r also meets another owner rule, for a member that both select.
+// asksAsMuch reports whether approvals that satisfy owner rule r also satisfy other, for a member that both select.
 func (r Rule) asksAsMuch(other Rule) bool {
 	return !r.IsPolicy() && r.MinApprovals >= other.MinApprovals && slices.Equal(r.Approvers, other.Approvers) &&
 		slices.Equal(r.Types, other.Types) && slices.Equal(r.Actions, other.Actions)
@@ -86,7 +86,8 @@ func (s RuleSet) ownersOf(member, file string) (rules []Rule) {
 	return rules
 }
 
-// restoresFile is like restores, for the owners of one file, whichever line names them in each set.
+// restoresFile reports whether later gives a file back the owners that it had in one of b's sets, and lost in the set
+// unapproved. It ignores which CODEOWNERS line names them in each set.
 func (b Rulebook) restoresFile(rule, member, file string, unapproved, later RuleSet) bool {
 	asks := func(s RuleSet, held Rule) bool {
 		return slices.ContainsFunc(s.ownersOf(member, file), func(r Rule) bool { return r.asksAsMuch(held) })
@@ -107,7 +108,8 @@ func (s RuleSet) rulesOf(member string) []Rule {
 	return slices.DeleteFunc(s.expand(only), func(r Rule) bool { return !r.Selects(member) })
 }
 
-// fileChanges returns the CODEOWNERS lines whose owners a later set no longer asks about one of the Inputs.
+// fileChanges returns, as changes to approve, the CODEOWNERS lines whose owners would no longer have to approve one of
+// s.Inputs under a later set.
 func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	ofLaterFiles := later.fileRules()
 	for _, r := range s.fileRules() {

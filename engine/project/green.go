@@ -22,8 +22,8 @@ func rejectChecks(green object) {
 	}
 }
 
-// impliedGreen replaces a missing ci.green. The branch is that of the first
-// environment that applies on merge, or else the only one that environments name.
+// impliedGreen returns the ci.green that x-bot.greenOnMerge implies if none is declared. Its branch is that of the first
+// environment that applies on merge, or else the only branch that environments name.
 func (r *reader) impliedGreen(bot *Node) *Green {
 	g := &Green{Window: 24 * time.Hour, OnMerge: true}
 	var envs []*Node

@@ -146,7 +146,8 @@ func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
 	return rule
 }
 
-// bothClasses joins two class names when a signer needs both. A class name has no space.
+// bothClasses joins the names of two signer classes when a signer must be in both. It is unambiguous because a class name
+// has no space.
 const bothClasses = " and "
 
 // OfChange reports whether an op belongs to a pull request or a green commit.

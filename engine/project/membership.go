@@ -19,7 +19,7 @@ func (e Env) Deploys(c *Component) bool {
 	return c.Env == e.Name && (e.Components == nil || len(e.Components) > 0)
 }
 
-// Has is Deploys for a component whose roots name no environment.
+// Has reports whether the environment deploys a component whose roots name no environment.
 func (e Env) Has(component string) bool { return e.Components == nil || e.Lists(component) }
 
 func badComponentGlob(glob string) string {

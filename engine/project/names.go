@@ -76,8 +76,8 @@ func DriftGate(gate string, n int) string { return gate + "-drift-" + strconv.It
 
 var notInRootGate = regexp.MustCompile(`[^A-Za-z0-9]`)
 
-// RootGate is the gate at which one root of a green commit is approved alone. The hash separates
-// similar names, and tells the suffix from a declared gate's name.
+// RootGate returns the name of the gate at which one root of a green commit is approved alone. A hash in the name
+// separates similar roots, and tells the suffix from a declared gate's name.
 func RootGate(gate, member string) string {
 	return fmt.Sprintf("%s-root-%.30s.%.3x", gate, notInRootGate.ReplaceAllString(member, "_"), sha256.Sum256([]byte(member)))
 }

@@ -65,7 +65,8 @@ func (op *Op) Before(a, b int) bool {
 	return a < b && !at[a].Concurrent(at[b])
 }
 
-// Binds reports whether a step is a gate that approves the plan of a terraformApply step before that starts.
+// Binds reports whether the step at index gate is a gate that comes before the terraformApply step at index apply, and
+// approves its plan.
 func (op *Op) Binds(gate, apply int) bool {
 	return op.Steps[gate].Gate != nil && op.Steps[apply].Kind == OpTerraformApply && op.Before(gate, apply) &&
 		slices.ContainsFunc(op.Parts(gate), func(part int) bool { return slices.Contains(op.Steps[apply].Reads, part) })
@@ -118,7 +119,7 @@ func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 	return p, r.problems.Err()
 }
 
-// rootComponent applies the root of a terraformPlan step, and has its name.
+// rootComponent returns a component that applies the root of a terraformPlan step, and is named after that root.
 func rootComponent(s OpStep) *Component {
 	input := &Node{File: s.File, Line: s.Line, Kind: Object, Fields: []Field{
 		{Name: "kind", Line: s.Line, Value: &Node{Kind: String, Text: TerraformApply}},
@@ -128,7 +129,8 @@ func rootComponent(s OpStep) *Component {
 	return &Component{Name: s.Member, File: s.File, Line: s.Line, Node: input, Deploy: []DeployPhase{{Name: "Apply", Steps: []Step{step}, Line: s.Line}}}
 }
 
-// instead returns the advice for an unknown name: a similar known one, or else otherwise.
+// instead returns the advice for an unknown name: it suggests a similar known name, or else gives the advice in otherwise
+// and lists the known names.
 func (r *reader) instead(name string, known []string, otherwise string) string {
 	if s := r.problems.suggest(name, known); s != "" {
 		return fmt.Sprintf("did you mean %q?", s)

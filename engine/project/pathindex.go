@@ -48,8 +48,8 @@ func (x *pathIndex) hasGlob(glob string) bool {
 // hasBelow reports whether a glob matches a path or one of its directories.
 func (x *pathIndex) hasBelow(glob string) bool { return x.hasGlob(path.Join(glob, "**")) }
 
-// leaves reports whether a glob passes through a listed file. That is a symbolic link or a submodule, whose own files
-// are not listed.
+// leaves reports whether a glob passes through a path that is listed as a file. Such a path is a symbolic link or a
+// submodule, whose own files are not listed.
 func (x *pathIndex) leaves(glob string) bool {
 	for i := range len(glob) {
 		if glob[i] == '/' && x.isPath[glob[:i]] {

@@ -1,8 +1,8 @@
 package project
 
-// Projects returns the workspace's projects, the top directory first. They are the entries of kind chant. The top
-// directory is one too if there is no other, if it is declared as ".", or if it has a config or components, which
-// rootHolds reports. Its Name is always empty, because its files are at the top of the ledger.
+// Projects returns the workspace's projects, the top directory first. They are the entries of "members" with the kind
+// chant. The top directory is a project too if there is no other, if it is declared as ".", or if it has a config or
+// components, which rootHolds reports. Its Name is always empty, because its files are at the top of the ledger.
 func (d *Declaration) Projects(rootHolds func() (bool, error)) ([]WorkspaceMember, error) {
 	root := WorkspaceMember{Dir: ".", Kind: "chant"}
 	declared := false

@@ -11,10 +11,12 @@ import (
 
 var (
 	envVarName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-	// controlsTools matches what chant sets, or what makes the tools run other code or talk to another server.
+	// controlsTools matches the environment variables that chant sets itself, or that make the tools run other code or
+	// talk to another server.
 	controlsTools = regexp.MustCompile(`(?i)^(PATH|HOME|TMPDIR|SHELL|BASH_ENV|GODEBUG|GOGC|GOMEMLIMIT|NETRC|CHECKPOINT_DISABLE|TERRAFORM_CONFIG|` +
 		`(CHANT|LD|TF|TOFU|TG|TERRAGRUNT|GIT|SSH|SSL|XDG)_.*|.*_PROXY|.*_CA_(BUNDLE|CERTS))$`)
-	// selectsIdentity matches credentials, and what sends them elsewhere.
+	// selectsIdentity matches the environment variables that hold credentials, or that choose which are used and where
+	// they are sent.
 	selectsIdentity = regexp.MustCompile(`(?i)(^|_)(SECRET|TOKEN|PASSWORD|PASSWD|PASSPHRASE|CREDENTIALS|(ACCESS|API|PRIVATE)_KEY)(_|$)|` +
 		`^(AWS_(ROLE_ARN|CONFIG_FILE|.*PROFILE.*|ENDPOINT_URL.*|CONTAINER_.*)|ARM_(CLIENT|OIDC|USE)_.*|GOOGLE_.*(IMPERSONATE|ENDPOINT).*|VAULT_ADDR|KUBECONFIG|PG_CONN_STR)$`)
 )
@@ -44,7 +46,7 @@ func (r *reader) envVars(o object) map[string]string {
 	return vars
 }
 
-// guessedState are the settings in "guess" that choose a state.
+// guessedState are the settings of a root that choose its state. They matter if the root lists them under "guess".
 var guessedState = []string{"workspace", "backendFiles", "backendConfig", "envVars"}
 
 func badGuess(field string) string {

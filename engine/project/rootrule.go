@@ -19,7 +19,7 @@ type RootRule struct {
 	exclude []string
 }
 
-// repetition is one entry of "each": items, or a file that has them.
+// repetition is one entry of a root rule's "each": the items to declare a root for, or a file that lists them.
 type repetition struct {
 	name  string
 	items *Node
@@ -33,7 +33,7 @@ type Origin struct {
 	Rule string `json:"rule"`
 	// Path is what the root rule matched, relative to the project. It is empty if that has no "match".
 	Path string `json:"path,omitempty"`
-	// Text is equal for root rules with equal settings.
+	// Text is a serialised form of the root rule, which is equal for root rules with equal settings.
 	Text string `json:"-"`
 }
 
@@ -255,8 +255,8 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	}
 }
 
-// LostItem reports whether a root's root rule would no longer declare it with another commit's files for "each". If
-// those do not load, it returns false.
+// LostItem reports whether the root rule that declares a root would no longer do so if the lists for its "each" came from
+// parse, which reads another commit. It returns false if those lists do not load.
 func (p Project) LostItem(root string, parse func(file string) (*Node, error)) bool {
 	t, origin := p.terraform(), p.Roots[root].Origin
 	i := slices.IndexFunc(t.Rules, func(r RootRule) bool { return r.field == origin.Rule })

@@ -15,7 +15,8 @@ func (root Root) sameStateSettings(other Root) bool {
 		maps.Equal(root.BackendConfig, other.BackendConfig) && maps.Equal(root.EnvVars, other.EnvVars)
 }
 
-// passOver records that a root is replaced by others in its directory.
+// passOver records that a root from a root rule is not declared, because the roots in others take its place in its
+// directory.
 func (x *expander) passOver(root Root, others []Root) {
 	x.Expansion.passedOver[root.Name] = true
 	if !slices.ContainsFunc(others, func(other Root) bool { return x.overrides(other, root) }) {

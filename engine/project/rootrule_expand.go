@@ -22,7 +22,7 @@ type Tree struct {
 	// Dirs is true for a directory with Terraform files or a Terragrunt unit, and for one that a Terragrunt stack
 	// generates.
 	Dirs map[string]bool
-	// Sources are the files of the workspace that decide what the stacks generate.
+	// Sources are the files of the workspace that decide what its Terragrunt stacks generate.
 	Sources []string
 	// Parse decodes a file of the workspace. It returns nil if there is none.
 	Parse func(file string) (*Node, error)
@@ -37,7 +37,8 @@ type Expansion struct {
 	lists      map[string][]string // by root, the files that its rule repeats over
 	passedOver map[string]bool     // names of roots that something else replaces
 	warnings   []string
-	// modules is the result of Tree.Modules. decideModules has all directories that it names.
+	// modules maps each matched directory that is a module to a directory that uses it. decideModules has the directories
+	// on both sides of that map.
 	modules       map[string]string
 	decideModules map[string]bool
 }
@@ -56,7 +57,7 @@ type expander struct {
 	*Terraform
 	dir      string
 	explicit map[string][]Root // by directory
-	// earlier has the roots of each matched path and directory so far.
+	// earlier has the roots that root rules have declared so far, by matched path and directory.
 	earlier map[[2]string][]Root
 	parsed  map[string]*Node
 	matched map[string][]instance // by rule, from findModules
@@ -105,7 +106,7 @@ type instance struct {
 	lists     []string // the files that its items are from
 }
 
-// binding is the value of a placeholder. An item of an object has its key as text.
+// binding is the value of a placeholder. If "each" repeats over an object, text is the item's key.
 type binding struct {
 	text  string
 	value *Node
@@ -455,7 +456,8 @@ func (x *expander) fill(rule RootRule, in instance, n *Node) *Node {
 	})
 }
 
-// valueOf returns the text of one token of a string.
+// valueOf returns the text that replaces one match of the placeholder pattern. ${NAME} stays as it is, and {{name}}
+// becomes {name}.
 func (x *expander) valueOf(rule RootRule, in instance, token string, text *Node) string {
 	name := token[1 : len(token)-1]
 	switch {
@@ -473,7 +475,8 @@ func (x *expander) valueOf(rule RootRule, in instance, token string, text *Node)
 	return b.text
 }
 
-// fillValues is fill, except that a string of one placeholder takes the type of its field.
+// fillValues is like fill, but a string that is just one placeholder for an item's field takes that field's value, with
+// its type.
 func (x *expander) fillValues(rule RootRule, in instance, n *Node) *Node {
 	return n.mapTexts(func(text *Node) *Node {
 		if m := placeholder.FindStringSubmatch(text.Text); m != nil && m[0] == text.Text && strings.Contains(m[1], ".") && in.lookup(m[1]).value != nil {

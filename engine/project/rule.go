@@ -37,7 +37,7 @@ type Rule struct {
 
 	also  []string // the commands of selected roots, and members that may be one under another name
 	files *Rule    // see forFiles
-	// exact reports that chant filled in Roots itself, so they are matched with their case.
+	// exact reports that chant filled in Roots itself, so that they are matched case-sensitively.
 	exact bool
 }
 
@@ -62,9 +62,9 @@ type Check struct {
 
 // Conftest is what a check's arguments and conftest's settings file mean for its run.
 type Conftest struct {
-	// Reads has the settings file and the paths that it or an argument names.
+	// Reads has conftest's settings file, and the paths that this file or an argument names.
 	Reads []string
-	// Args follow those of the check.
+	// Args are further arguments for conftest, which follow the check's own.
 	Args                       []string
 	FailOnWarn, HasRegoVersion bool
 	// Problem says why the check cannot run, or is "".

@@ -57,7 +57,7 @@ func Locations(p Project) map[string]Location {
 	return all
 }
 
-// ByRoot reports whether an owner rule or policy depends on Members.
+// ByRoot reports whether an owner rule or policy selects particular roots or uses CODEOWNERS, so that s.Members is needed.
 func (s RuleSet) ByRoot() bool {
 	return slices.ContainsFunc(s.Rules, func(r Rule) bool { return r.Roots != nil || r.CodeOwners != nil })
 }
@@ -109,10 +109,11 @@ type RuleChange struct {
 	ByMerge  bool
 }
 
-// Changes returns what the set's owners have to approve before a later set replaces it.
+// Changes returns the changes to owner rules, policies and approval settings that must be approved before a later set
+// replaces s.
 func (s RuleSet) Changes(later RuleSet) []RuleChange { return s.changes(later, nil) }
 
-// changes is Changes without the files that only get back the owners they had in an earlier set.
+// changes is like Changes, but leaves out the files that only get back the code owners that they had in an earlier set.
 func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange) {
 	now, moved := later.expand(later.Members), s.moved(later)
 	if later.Env != nil {
@@ -151,8 +152,8 @@ func successor(r Rule, before, later []Rule) *Rule {
 // approved changing them.
 type Rulebook []RuleSet
 
-// For returns the owner rules and policies for the plans of a commit. One whose root is gone also selects the new and
-// moved roots, because one of them may have its state.
+// For returns the owner rules and policies for the plans of a commit. A rule whose root is gone also selects the new and
+// moved roots, because one of them may have that root's state.
 func (b Rulebook) For(planned RuleSet) (rules []Rule) {
 	byKey := map[string]int{}
 	for _, s := range b {
@@ -191,8 +192,8 @@ func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 	return changes, held
 }
 
-// restores reports whether a later set replaces a version of an owner rule or policy that nobody approved with an
-// earlier version that is still in force.
+// restores reports whether later undoes the change that the set unapproved made to the named owner rule or policy, by
+// going back to a version in b, which is still in force.
 func (b Rulebook) restores(rule string, unapproved, later RuleSet) bool {
 	named := func(c RuleChange) bool { return c.Old.Name == rule }
 	return slices.ContainsFunc(b, func(s RuleSet) bool {

@@ -13,7 +13,7 @@ import (
 type approvalSettings struct {
 	Env
 	id *Identity
-	// earlier are the environments that apply first. shared are the signed gates that no environment owns.
+	// earlier are the environments that apply first. shared are the gates in identity.gates that belong to no environment.
 	earlier, shared []string
 	authors         map[string]string
 }
@@ -31,9 +31,9 @@ func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 	return approvalSettings{Env: envs[i], id: d.Identity, earlier: d.Earlier(env), shared: sharedGates(d.Identity, envs), authors: d.Authors()}, true
 }
 
-// settingsBefore returns the settings that an earlier declaration had for the environment of now. If it lacks that
-// environment, the result is now with the declaration's review rule and identity block, and needs a person's approval
-// unless no environment did.
+// settingsBefore returns the settings that the earlier declaration d had for the environment of now. If d lacks that
+// environment, the result is now with d's review rule and identity block, in which merging counts as an approval only if
+// it did in all of d's environments.
 func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, found bool) {
 	if old, had := d.settingsOf(now.Name); had || d == nil {
 		return old, had
@@ -49,7 +49,7 @@ func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, 
 	return old, true
 }
 
-// sharedGates returns the signed gates that none of some environments owns.
+// sharedGates returns the gates in identity.gates that belong to none of envs.
 func sharedGates(id *Identity, envs []Env) (gates []string) {
 	for _, gate := range slices.Sorted(maps.Keys(cmp.Or(id, &Identity{}).Gates)) {
 		if !slices.ContainsFunc(envs, func(e Env) bool { return e.owns(gate) }) {
@@ -66,8 +66,8 @@ type setting struct {
 	weaker func(old, now approvalSettings) bool
 }
 
-// whoApproves are the settings that a state keeps when it moves to another environment. So does the quorum; see
-// lostQuorum.
+// whoApproves are the settings that decide who may approve. A state keeps them when it moves to another environment, and
+// the quorum too; see lostQuorum.
 var whoApproves = []setting{
 	{"approvers", func(s approvalSettings) string { return cmp.Or(strings.Join(s.Approvers, ", "), "anyone") }, widerApprovers},
 	{
@@ -122,7 +122,7 @@ func widerApprovers(old, now approvalSettings) bool {
 	return old.Approvers != nil && !narrower(now.Approvers) && !slices.ContainsFunc(now.AlsoApprovers, narrower)
 }
 
-// signed returns the environment's own gate and the shared ones, if they need signatures.
+// signed returns the gates that need signatures, among the environment's own gate and the shared ones.
 func (s approvalSettings) signed() []string {
 	return slices.DeleteFunc(append([]string{s.Gate}, s.shared...), func(gate string) bool { return !s.Rule(s.id, gate).Signed() })
 }
@@ -162,8 +162,8 @@ func moreSigners(old, now approvalSettings) bool {
 	return len(now.id.Signers) > 0 && !reflect.DeepEqual(commonSigners(before, now.id.Signers), now.id.Signers)
 }
 
-// admitsAnyKey reports whether signing keys can be added without an approval. That is so for a signed gate's first
-// keys, because nobody could sign for them, and where names are trusted without signatures anyway.
+// admitsAnyKey reports whether signing keys can be added without an approval. That is so for a signed gate's first keys,
+// because nobody could sign an approval of them, and wherever names are trusted without signatures anyway.
 func (s approvalSettings) admitsAnyKey(onServer bool) bool {
 	unlisted := len(cmp.Or(s.id, &Identity{}).Signers) == 0
 	if onServer || s.OnServer {
@@ -218,7 +218,8 @@ func (s RuleSet) weakenedSettings(later RuleSet) (changes []RuleChange) {
 	if s.Env == nil {
 		return changes
 	}
-	// A pull request has no plan for an environment that it adds, so the others of the branch show the change.
+	// A pull request has no plan for an environment that it adds, so the plans of the branch's other environments show the
+	// change.
 	for _, e := range later.Declaration.EnvsOf(now.Branch, s.EnvName) {
 		if _, existed := s.Declaration.settingsOf(e.Name); !existed && e.MergeApproves {
 			changes = append(changes, old.change("minApprovals of "+e.Name, "no such environment", "0"))

@@ -22,8 +22,8 @@ func Name(number int) string { return fmt.Sprintf("pr-%d", number) }
 // environment, under a ledger prefix.
 func Path(prefix string, number int) string { return prefix + "_pull-envs/" + Name(number) + ".jsonl" }
 
-// Entry is one line of that file. It says that a state may now contain the resources of Head merged into Base or, if
-// Ended is set, that it was destroyed.
+// Entry is one line of the ledger file at [Path]. It says that a state may now contain the resources of Head merged into
+// Base or, if Ended is set, that it was destroyed.
 type Entry struct {
 	Component, Root string
 	// State is the location of the state, so a root whose backend changed has two entries.

@@ -17,16 +17,16 @@ type Apply struct {
 	Last      Outcome
 	// Changed reports a new approval, or the end of whatever else stopped the last apply.
 	Changed bool
-	// Started reports that the host has already started a job for this state. A job that dies
-	// leaves nothing on the ledger.
+	// Started reports that the host has already started an apply job for these facts. The host must remember that, because
+	// a job that dies leaves nothing on the ledger.
 	Started   bool
 	Requested bool // by a person
 	// Repair reports that a repair is due, which the same job runs.
 	Repair bool
 }
 
-// Due reports whether to start an apply job. A stopped apply is not repeated for the same state,
-// because a failed step may have partly run.
+// Due reports whether to start an apply job. A stopped apply is not repeated while the facts stay the same, because a
+// failed step may have partly run.
 func (a Apply) Due() bool {
 	switch {
 	case a.Repair && !a.Started:

@@ -18,7 +18,7 @@ import (
 // Refusal is why a command is refused. The zero value accepts it.
 type Refusal string
 
-// The refusals. Each is also the name of its reply.
+// The refusals. Each value is also the note.Kind of the reply that explains it.
 const (
 	Edited           Refusal = "edited"
 	NoPermission     Refusal = "no-permission"
@@ -143,8 +143,8 @@ func (p Pull) isOwn(op string) bool {
 	return ofPull && number == p.Number
 }
 
-// Names reports whether a command is addressed to a gate. After its merge, a pull request's op
-// also names the green commits of the same project.
+// Names reports whether a command's op and gate select a gate. After the merge, a pull request's op also selects the gates
+// of green commits in the same project.
 func (p Pull) Names(command, gate report.Line) bool {
 	if command.Op == "" {
 		return true
@@ -165,8 +165,8 @@ func samePlanOfOtherCommit(command, gate report.Line) bool {
 	return command.Sources != "" && command.Sources == gate.Sources && digest.Same(command.Digest, gate.Digest)
 }
 
-// Revokes is Names for a revocation. Revoking a merged pull request also reaches the gates of the further rounds of its
-// apply.
+// Revokes is like Names, for a revocation. Revoking a merged pull request also reaches the gates of the further rounds of
+// its apply.
 func (p Pull) Revokes(command, gate report.Line) bool {
 	if p.Names(command, gate) {
 		return true

@@ -43,7 +43,7 @@ func (e Edit) MovedTo(others Edit) bool {
 	return added > 0 && 2*missing < added
 }
 
-// words are a line without its layout.
+// words are the words of one line of a file, without its spacing.
 type words []string
 
 func wordsOf(text string) words {

@@ -33,7 +33,7 @@ type Merge struct {
 	Run, Starting bool
 }
 
-// State returns the state to show.
+// State returns the state that the pull request shows for this merge.
 func (m Merge) State() State {
 	switch {
 	case m.Record == "" && !m.ByJob && m.RecordDue:

@@ -22,7 +22,8 @@ func (a Account) Line() []byte {
 	return line
 }
 
-// Accounts lets a record that has only a name follow its account through renames.
+// Accounts lists every name that each account has had, so that a record which has only a name can follow its account
+// through renames.
 type Accounts []Account
 
 // ParseAccounts reads the file at AccountsPath, and skips invalid lines.
@@ -42,7 +43,7 @@ func (all Accounts) HasName(name string) bool {
 	return slices.ContainsFunc(all, func(a Account) bool { return a.Name == name })
 }
 
-// Renamed reports whether an account has appeared, but never under its present name.
+// Renamed reports whether an account is listed, but only under other names than its present one.
 func (all Accounts) Renamed(now Account) bool {
 	return !slices.Contains(all, now) && slices.ContainsFunc(all, now.sameAs)
 }

@@ -21,8 +21,8 @@ type Changes struct {
 	Ended bool `json:"ended,omitempty"`
 	// Central are the central rules that were in force.
 	Central []project.CentralRule `json:"central,omitempty"`
-	// Notices has, for each member that the run has finished, what its plan said about destroyed or abandoned
-	// states and resources. Later plans no longer say it. Those about no member are under "".
+	// Notices has, for each member that the run has finished, its plan's warnings about destroyed or abandoned states and
+	// resources, which later plans no longer give. Warnings about no particular member are under "".
 	Notices map[string][]string `json:"notices,omitempty"`
 }
 

@@ -113,7 +113,8 @@ type LastDeployments struct {
 // LastDeployment is the commit that a deployment left a root at.
 type LastDeployment struct {
 	Commit string `json:"commit"`
-	// Applied is the commit of the root's last apply or release at that time. A later one outdates the entry.
+	// Applied is the commit of the root's last apply or release at the time of the deployment. A later apply or release
+	// makes this entry obsolete.
 	Applied string `json:"applied,omitempty"`
 }
 

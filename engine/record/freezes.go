@@ -12,7 +12,7 @@ type FreezeAct struct {
 	Ends    bool     `json:"ends,omitempty"`
 	By      string   `json:"by"`
 	Reason  string   `json:"reason,omitempty"`
-	// Comment identifies a line of a comment. It is "" for the command line.
+	// Comment identifies the comment, and the line in it, that gave the command. It is "" for the command line.
 	Comment string    `json:"comment,omitempty"`
 	At      time.Time `json:"at"`
 	// KeepsRoots marks an unfreeze that ended only the freeze of the whole environment, and left those of single roots.
@@ -53,8 +53,8 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	return overruled
 }
 
-// apply changes the holds as an act asks. An act may be applied again, so a freeze keeps the renames that its hold
-// in before has tracked.
+// apply changes the holds as a freeze or an unfreeze asks. An act may be replayed, so a freeze copies what its earlier
+// hold, in before, had recorded to follow renamed roots.
 func (h *Holds) apply(act FreezeAct, before []Hold) {
 	hold := Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)}
 	for _, old := range before {

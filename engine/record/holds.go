@@ -32,8 +32,8 @@ type Holds struct {
 // Cause says why a member does not apply. Causes appear in JSON output and never change.
 type Cause string
 
-// The causes of a Hold. A freeze lasts until a person ends it. The others stop only the approvals
-// that were given before them.
+// The causes of a Hold. A freeze lasts until a person ends it. Any other hold only invalidates the approvals that were
+// given before it.
 const (
 	Frozen    Cause = "frozen"
 	Cancelled Cause = "cancelled"
@@ -76,14 +76,15 @@ type Hold struct {
 	Except  []string `json:"except,omitempty"`
 	By      string   `json:"by,omitempty"`
 	Reason  string   `json:"reason,omitempty"`
-	// Source is the hash of a failed member's inputs. The hold does not stop other inputs.
+	// Source is the hash of the inputs with which the member failed. The hold does not stop a plan from other inputs.
 	Source    string `json:"source,omitempty"`
 	Timestamp string `json:"timestamp"`
 	// States has a hash of each frozen root's state location, to recognise the root under a new name.
 	States map[string]string `json:"states,omitempty"`
-	// Steps has the kind of every member without a state while one of them is frozen, to recognise new names.
+	// Steps has the kind of every member that has no Terraform state, while one of them is frozen, to recognise that one
+	// under a new name.
 	Steps map[string]string `json:"steps,omitempty"`
-	// Covers maps each other step of a frozen component to the one of Members that freezes it.
+	// Covers maps each further step of a frozen component to the member, one of Members, whose freeze also stops it.
 	Covers map[string]string `json:"covers,omitempty"`
 	// Merge is the commit of a cancelled pull request. The hold stops only the applies that include it.
 	Merge string `json:"merge,omitempty"`
@@ -103,7 +104,7 @@ type Stop struct {
 	// By is the component of a Dependency, the member that a Queued one waits for, the environment of After,
 	// the commit of Reverted, or who froze or cancelled the member.
 	By string `json:"by,omitempty"`
-	// Merges are the commits that the earlier environment must apply. Until ends the wait after that.
+	// Merges are the commits that the earlier environment must apply first. Until is when the wait after that apply ends.
 	Merges []string  `json:"merges,omitempty"`
 	Until  time.Time `json:"until,omitzero"`
 	// Started is the newest commit at which the member's apply started without finishing.

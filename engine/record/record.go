@@ -45,7 +45,8 @@ type Merge struct {
 	Authors   []string                      `json:"authors"` // principals
 	MergedBy  string                        `json:"mergedBy"`
 	Timestamp string                        `json:"timestamp"`
-	// PartOf is the last commit of the rebase merge that added this one. Its record has the plan.
+	// PartOf is set if a rebase merge added this commit along with later ones. It is that merge's last commit, whose
+	// record has the plan.
 	PartOf string `json:"partOf,omitempty"`
 	// ApprovedSources are the members' sources at this commit that count as approved. They
 	// differ from Sources only by the code whose approvals ReliesOn lists.
@@ -67,7 +68,7 @@ type Merge struct {
 	// HeldRules are earlier commits whose approval requirements stay in force, because a change to them was not
 	// approved.
 	HeldRules []string `json:"heldRules,omitempty"`
-	// RulesWaivedBy are the administrators who let such a change take effect without an approval.
+	// RulesWaivedBy are the administrators who let a change to the approval requirements take effect without an approval.
 	RulesWaivedBy []string `json:"rulesWaivedBy,omitempty"`
 	// SameCode has the unapproved members in which the commit changed only comments and spacing.
 	SameCode map[string]SameCode `json:"sameCode,omitempty"`
@@ -82,13 +83,14 @@ type Merge struct {
 	Needs []string `json:"needs,omitzero"`
 	// OwnedInputs has, by root, the changed inputs that need other code owners than the root does.
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
-	// Readers are the roots whose changes its plan could not show, because they read an output that was unknown.
+	// Readers are the roots whose changes the merge's plan could not show, because they read an output that was unknown.
 	Readers []string `json:"readers,omitempty"`
-	// Feeds are the roots that it planned with the new value of an output.
+	// Feeds are the roots that were planned with the new value of an output that the merge changes.
 	Feeds []string `json:"feeds,omitempty"`
 	// Reverts has, by root, the merge whose edits to that root the commit undoes exactly, before they have run.
 	Reverts map[string]string `json:"reverts,omitempty"`
-	// Own is nil if the merge's changes are not listed.
+	// Own has the changes that this merge adds to those of the unapplied merges before it. It is nil if they are not
+	// listed.
 	Own OwnChanges `json:"own,omitzero"`
 }
 
@@ -156,8 +158,8 @@ type Apply struct {
 	Correction int `json:"correction,omitempty"`
 	// Ahead has the members that are up to date at a newer commit than Commit; see Roots.
 	Ahead map[string]string `json:"ahead,omitempty"`
-	// At a PartPath, Members applied or had no changes, Behind did not, and Pending are the
-	// commits of the range that those still have to apply.
+	// These fields are set in the record of an apply of only some members; see PartPath. Members applied or had no
+	// changes, and Behind did not. Pending are the commits that the members in Behind still have to apply.
 	Members []string `json:"members,omitempty"`
 	Behind  []string `json:"behind,omitempty"`
 	Pending []string `json:"pending,omitempty"`
@@ -194,9 +196,10 @@ type Attempt struct {
 	ApprovedBy []string `json:"approvedBy,omitempty"`
 	// Settled reports that the attempt has recorded each member's outcome; see Roots and Holds.
 	Settled bool `json:"settled,omitempty"`
-	// Passed are the finished members of components with commands, which have no state to show that.
+	// Passed are the finished members of components that have command steps. A command has no state to show that it has
+	// run.
 	Passed []string `json:"passed,omitempty"`
-	// Beside has, by token, the applies that continue with some members while newer ones start.
+	// Beside has, by token, the older applies that are still finishing some members while newer applies start.
 	Beside map[string]Reservation `json:"beside,omitempty"`
 	// Void is set after a [Rewrite]. The record then counts as absent.
 	Void bool `json:"void,omitempty"`

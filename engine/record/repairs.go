@@ -17,12 +17,14 @@ type Repair struct {
 	Number int    `json:"number"`
 	Env    string `json:"env"`
 	Root   string `json:"root"`
-	// Either Replace has addresses, or Drift or LockID is set.
+	// A repair is of one kind: Replace has the addresses to replace, Drift is set, or LockID names the state lock to
+	// release.
 	Replace []string `json:"replace,omitempty"`
 	Drift   bool     `json:"drift,omitempty"`
 	LockID  string   `json:"lockId,omitempty"`
 	By      string   `json:"by"`
-	// PR is the pull request on which it was asked for. Comment identifies the line of that comment.
+	// PR is the pull request on which the repair was requested. Comment identifies the comment, and the line in it, with
+	// the command.
 	PR      int       `json:"pr"`
 	Comment string    `json:"comment"`
 	At      time.Time `json:"at"`

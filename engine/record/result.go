@@ -21,7 +21,7 @@ type Result struct {
 // Partly is what an unfinished change is known to have done.
 type Partly string
 
-// The first two are the halves of a replacement.
+// The values of Partly. PartlyDestroyed and PartlyCreated each mean that only that half of a replacement happened.
 const (
 	PartlyDestroyed Partly = "destroyed"
 	PartlyCreated   Partly = "created"
@@ -37,7 +37,8 @@ func (r RootChanges) ResultOf(c ResourceChange) Result {
 	return Result{Outcome: cmp.Or(c.Outcome, OutcomeUnknown), Partly: c.Partly}
 }
 
-// Effect returns what a planned action counts as, or "" if it is not known to have done anything.
+// Effect returns the action that a planned one amounts to, given how far it got, or "" if it is not known to have done
+// anything.
 func (r Result) Effect(planned changeset.Action) changeset.Action {
 	switch {
 	case r.Outcome == OutcomeApplied:
@@ -52,8 +53,8 @@ func (r Result) Effect(planned changeset.Action) changeset.Action {
 	return ""
 }
 
-// MayHaveApplied reports whether only a later plan can tell that the change was made. A cloud can finish one
-// after Terraform has stopped waiting for it.
+// MayHaveApplied reports whether the change may have been made although it did not succeed, which only a later plan can
+// tell. A cloud can finish a change after Terraform has stopped waiting for it.
 func (r Result) MayHaveApplied() bool {
 	failedWithoutTrace := r.Outcome == OutcomeFailed && r.Partly == ""
 	return r.Outcome == OutcomeUnknown || failedWithoutTrace

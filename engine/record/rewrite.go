@@ -14,7 +14,7 @@ type Rewrite struct {
 	Replaced string `json:"replaced"`
 	Commit   string `json:"commit"`
 	Base     string `json:"base"`
-	// Pushed is Base if that is the first commit of the new history. Its authors count as those of Commit.
+	// Pushed equals Base if Base is the first commit of the new history. Its authors then count as authors of Commit too.
 	Pushed string `json:"pushed,omitempty"`
 	// Rules are the commits whose approval requirements were in force before.
 	Rules     []string `json:"rules"`

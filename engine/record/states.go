@@ -14,9 +14,10 @@ type States struct {
 	Rewrite *Rewrite `json:"rewrite,omitempty"`
 	// Left has the states whose roots a root rule no longer declares, by a hash of their location.
 	Left map[string]LeftState `json:"left,omitempty"`
-	// Awaited has, by a hash of its location, the environment that had not yet approved the move of a state to this one.
+	// Awaited has the states that move to this environment, by a hash of their location. The value is the environment that
+	// had not yet approved the move.
 	Awaited map[string]string `json:"awaited,omitempty"`
-	// Missed has, by merge commit, the roots that were left out before they applied it.
+	// Missed has, by merge commit, the roots that the root rules stopped declaring before they had applied that merge.
 	Missed map[string][]string `json:"missed,omitempty"`
 	// Steps has what the members without a state have run since all roots last applied.
 	Steps map[string]StepRuns `json:"steps,omitempty"`
@@ -24,7 +25,7 @@ type States struct {
 
 // StepRuns are the commits whose files say what a step without a state has deployed.
 type StepRuns struct {
-	// Applied is the last one that it finished, and Started has those that it has started since.
+	// Applied is the last commit at which the step finished. Started has the commits at which it has started since.
 	Applied string   `json:"applied,omitempty"`
 	Started []string `json:"started,omitempty"`
 }

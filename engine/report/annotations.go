@@ -19,7 +19,8 @@ type Annotation struct {
 }
 
 var (
-	// The output of hooks can look the same, but its paths are relative to another directory.
+	// command matches the start of an error from init or plan. The output of hooks can look like Terraform's, but its
+	// paths are relative to another directory.
 	command  = regexp.MustCompile(`\b(?:(?:terraform|tofu) init|(?:terraform|tofu|terragrunt) plan) exited with \d+: `)
 	heading  = regexp.MustCompile(`(?m)^(Error|Warning): (.+)$`)
 	location = regexp.MustCompile(`^\n+(?:  with .*\n)?  on (.+?) line ([1-9]\d{0,8})\b`)

@@ -7,9 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// New is a report of a composed document: its digest, and a row per member as it
-// planned. component names each member's component. A nil document is an empty
-// one, for a report made before anything planned. The caller adds the rest.
+// New returns the report of a change set, with its digest and a row for each member. component names each member's
+// component. doc may be nil if nothing is planned yet. The caller fills in the other fields.
 func New(stage Stage, doc *changeset.Document, component map[string]string) (Report, error) {
 	r := Report{Schema: Schema, Contract: Contract, Stage: stage, Members: []Member{}}
 	if doc == nil {
@@ -56,8 +55,8 @@ func countEntries(doc *changeset.Document) map[string]Counts {
 	return counts
 }
 
-// Take writes how an apply stands into the rows of its members, and, once it is
-// done, into the status. Members it does not carry keep theirs.
+// Take copies the progress of an apply into the rows of its members and, once the apply is done, into r.Status. The rows
+// of other members are unchanged.
 func (r *Report) Take(p run.Passes) {
 	halted := p.Halted()
 	for i := range r.Members {
@@ -99,9 +98,9 @@ func StatusOf(p run.Passes) (status Status, done bool) {
 	}[result], true
 }
 
-// ExitCode is what a command ends with: 0 done, 1 failed, 3 refused or waiting. An
-// apply in which every failed member found its target moved ends 3 too: a person
-// has to look at a new plan, nothing broke.
+// ExitCode returns a command's exit code for the report: 0 if done, 1 if failed, and 3 if refused or waiting. It is also 3
+// if members failed only because their targets changed since the plan: nothing broke, but a person has to look at a new
+// plan.
 func (r Report) ExitCode() int {
 	switch r.Status {
 	case Planned, Nothing, Applied:

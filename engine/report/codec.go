@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// JSON is the report as a file: 2 spaces, final LF, no null lists.
+// JSON returns the report as a file: indented by two spaces, with a final newline and no null lists.
 func (r Report) JSON() ([]byte, error) {
 	details := map[string]Details{}
 	for member, d := range r.Details {
@@ -25,7 +25,7 @@ func (r Report) JSON() ([]byte, error) {
 	return r.StoredJSON()
 }
 
-// StoredJSON is JSON with the details that only notes show. Parse reads both.
+// StoredJSON is like JSON, but includes the details that only notes show. Parse reads both forms.
 func (r Report) StoredJSON() ([]byte, error) {
 	r.Members = notNil(r.Members)
 	r.Selection.Changed = notNil(r.Selection.Changed)

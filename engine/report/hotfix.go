@@ -15,7 +15,7 @@ type Hotfix struct {
 	Sign bool `json:"sign,omitempty"`
 }
 
-// ReasonPlaceholder stands for the reason in a hotfix's line. It is not accepted as one.
+// ReasonPlaceholder stands for the reason in a hotfix's approve line. It is not accepted as a reason.
 const ReasonPlaceholder = "WHY"
 
 // Comment returns the comment that approves the hotfix.

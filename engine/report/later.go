@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// Later is a round, or a wave after the first, that decides about members beside
-// what the apply itself was allowed under.
+// Later is a round, or a wave after the first, whose members need an approval besides the one that let the apply start.
 type Later struct {
 	Name       string // "round 2", "wave 3"
 	Gate       string
@@ -14,8 +13,8 @@ type Later struct {
 	ApprovedBy []string // principals; empty while it waits
 }
 
-// LaterOf is the newest round that was asked for a member, else the gate of its
-// wave; false where neither was asked.
+// LaterOf returns the newest round that includes a member, or else the member's wave if that needed its own approval. It
+// reports false if there is neither.
 func (r Report) LaterOf(m Member) (Later, bool) {
 	for _, round := range slices.Backward(r.Rounds) {
 		if slices.ContainsFunc(round.Members, func(of RoundMember) bool { return of.Member == m.Member }) {
@@ -31,8 +30,7 @@ func (r Report) LaterOf(m Member) (Later, bool) {
 	return Later{}, false
 }
 
-// In are the rows of a report whose component is among the named, as a wave has
-// them.
+// In returns the report's members that belong to one of the named components.
 func (r Report) In(components []string) []Member {
 	var out []Member
 	for _, m := range r.Members {
@@ -43,8 +41,7 @@ func (r Report) In(components []string) []Member {
 	return out
 }
 
-// Under says what let a wave apply, beside the people that approved it; "" for
-// nothing yet.
+// Under returns a phrase for what allowed a wave to apply, such as "its gate", or "" if nothing has yet.
 func (w Wave) Under() string {
 	switch w.Via {
 	case ViaMerges:

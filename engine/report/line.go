@@ -13,10 +13,10 @@ import (
 type Line struct {
 	Op, Gate string
 	Digest   digest.Digest
-	// Sources is the plan's cover.Side.Hash. One digest can have several.
+	// Sources is the hash of the plan's sources; see cover.Side.Hash. Plans with one digest can have different sources.
 	Sources string
 
-	// The other fields are only for a shell.
+	// The remaining fields appear only in the shell form of the line; see [Line.Command].
 	Env, Member string
 	Head, Base  string
 	From        string // directory of the plan's report
@@ -24,18 +24,18 @@ type Line struct {
 	Approver    string // "<you>" if empty
 }
 
-// Line approves the report's own digest.
+// Line returns the approve line for the report's own digest.
 func (r Report) Line() Line {
 	return Line{Op: r.Op, Gate: r.Gate, Digest: r.Digest, Sources: r.Sources}
 }
 
-// Line approves the round.
+// Line returns the approve line for the round.
 func (r Round) Line() Line { return Line{Op: r.Op, Gate: r.Gate, Digest: r.Digest, Sources: r.Sources} }
 
-// Line approves the wave.
+// Line returns the approve line for the wave.
 func (w Wave) Line() Line { return Line{Op: w.Op, Gate: w.Gate, Digest: w.Digest, Sources: w.Sources} }
 
-// Comment is the line for a comment or a review. It is empty without a digest.
+// Comment returns the approve line as it is written in a comment or a review. It is empty without a digest.
 func (l Line) Comment() string {
 	if l.Digest.IsZero() {
 		return ""
@@ -43,7 +43,7 @@ func (l Line) Comment() string {
 	return "chant approve " + l.Op + " " + l.Gate + l.plan()
 }
 
-// Command is the line for a shell. The approver is last, because a shell takes the placeholder
+// Command returns the approve line as a shell command. The approver is last, because a shell takes the placeholder <you>
 // for redirections and would write to a file named as the next word.
 func (l Line) Command() string {
 	subject := l.plan() + flag("env", l.Env)

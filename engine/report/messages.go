@@ -10,9 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 )
 
-// The sentences a report's message holds. Each says what was refused, why, and the
-// one thing to do next. They carry text of others (reasons, names) as it is:
-// whoever renders them makes it inert.
+// This file has the sentences for a report's message, which say what was refused, why, and what to do next. They include
+// untrusted text, such as reasons and names, so whoever renders them must escape it.
 
 // SignFlags ends an approve line for a gate that requires signatures. sources may be empty.
 func SignFlags(sources string) string {
@@ -22,12 +21,12 @@ func SignFlags(sources string) string {
 	return " --sign --sources " + sources
 }
 
-// PlanChangedReason is the same without the line that approves, for who gives another.
+// PlanChangedReason is the message of [Line.PlanChanged] without the approve line, for a caller that adds its own.
 func PlanChangedReason(approved, now digest.Digest) string {
 	return fmt.Sprintf("The plan changed after review, so nothing was applied. approved: %s; planned now: %s.", shownDigest(approved), now)
 }
 
-// shownDigest names a digest, also the one an approval without a plan has.
+// shownDigest formats a digest for a message, or says that the approval names no plan if it is zero.
 func shownDigest(d digest.Digest) string {
 	if d.IsZero() {
 		return "(none: the approval names no plan)"
@@ -35,13 +34,13 @@ func shownDigest(d digest.Digest) string {
 	return d.String()
 }
 
-// NotEnforcedMessage: the gate asks for something this version cannot check.
+// NotEnforcedMessage returns the message for a gate with settings that this version cannot enforce.
 func NotEnforcedMessage(unenforced []string) string {
 	return fmt.Sprintf("Nothing was applied, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.",
 		strings.Join(unenforced, "; "))
 }
 
-// NotCoveredReason is the same without the line that approves, for who gives another.
+// NotCoveredReason is the message of [Line.NotCovered] without the approve line, for a caller that adds its own.
 func NotCoveredReason(c cover.Report) string {
 	uncovered := c.Uncovered()
 	reasons := make([]string, len(uncovered))
@@ -58,8 +57,8 @@ func NotCoveredReason(c cover.Report) string {
 		len(uncovered), due, strings.Join(reasons, "; "))
 }
 
-// NotAReviewerMessage: the plan was approved, by people who do not count. One reason
-// may hold for several approvals, and is said once.
+// NotAReviewerMessage returns the message for a plan that was approved only by people who do not count. It gives each
+// distinct reason once.
 func NotAReviewerMessage(refusals []gate.Refusal) string {
 	var reasons []string
 	for _, r := range refusals {
@@ -73,18 +72,18 @@ func NotAReviewerMessage(refusals []gate.Refusal) string {
 // NeedsEligibleApprover is the next step where an approval does not count.
 const NeedsEligibleApprover = "An eligible approver must approve the same plan."
 
-// WithoutOutsider is the way out of a green commit's gate if everyone who may approve is an author.
+// WithoutOutsider says how to get past a green commit's gate if everyone who may approve is an author.
 const WithoutOutsider = "If no one else can approve, open a pull request that changes the same roots, even by a comment, " +
 	"and have it approved by someone who wrote neither it nor an unapproved merge. " +
 	"Otherwise revert all of these merges, and propose them again."
 
-// NotGreenMessage: the commit has no counting ci/green tag; why says more, such as
-// that it was revoked.
+// NotGreenMessage returns the message for a commit without a valid ci/green tag. why gives the details, such as that the
+// tag was revoked.
 func NotGreenMessage(commit, why string) string {
 	return fmt.Sprintf("%s is not green, so nothing was applied: %s.", commit, why)
 }
 
-// PlanFailedMessage: members that failed to plan, so nothing was applied.
+// PlanFailedMessage returns the message that names the members that failed to plan.
 func PlanFailedMessage(members []Member) string {
 	var names []string
 	for _, m := range members {

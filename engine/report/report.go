@@ -1,7 +1,6 @@
-// Package report is the pr-report document: what one plan or apply of a pull
-// request or green commit found, decided and did, as other tools read it. It holds
-// the outcome table, the exit codes and the sentences people read. It
-// decides nothing about approvals and renders no Markdown.
+// Package report defines the pr-report document, which other tools read: what one plan or apply of a pull request or green
+// commit found, decided and did. It also has the exit codes and the messages for people. It decides nothing about
+// approvals and renders no Markdown.
 package report
 
 import (
@@ -130,8 +129,8 @@ type Approval struct {
 	ApprovedBy []string       `json:"approvedBy,omitempty"` // principals
 	// Partial lists the approvers so far at a gate that needs more approvals.
 	Partial []string `json:"partial,omitempty"`
-	// Approved is the other digest: when Changed, or where the rest of an apply runs
-	// under the approval of the whole.
+	// Approved is the approved digest if that is not the report's: when the status is Changed, or when the rest of an
+	// apply runs under the approval of its whole plan.
 	Approved *digest.Digest `json:"approved,omitempty"`
 	// Uncovered lists the members of a pull request that its approval no longer covers.
 	Uncovered []Cover `json:"uncovered,omitempty"`
@@ -178,17 +177,18 @@ type Member struct {
 	Previewed bool `json:"previewed,omitempty"`
 	// PlannedInputs are the outputs, as component.output, whose new values the plan took from their roots' plans.
 	PlannedInputs []string `json:"plannedInputs,omitempty"`
-	// WaitReason says why a reader of remote state has UnknownInputs instead.
+	// WaitReason says why a root that reads remote state could not be planned with the new outputs, and so has
+	// UnknownInputs.
 	WaitReason string `json:"waitReason,omitempty"`
 	// CloudReadAt is when the cloud was last read, if that was for an earlier plan.
 	CloudReadAt time.Time `json:"cloudReadAt,omitzero"`
-	// Provisional says that a hole is shown with a plan on mock values.
+	// Provisional says that the member waits for an upstream output, and is shown with a plan made from mock values.
 	Provisional bool   `json:"provisional,omitempty"`
 	Error       string `json:"error,omitempty"`
-	// BlockedBy is the component whose failure or wait holds this one back. Ours.
+	// BlockedBy is the component whose failure or wait holds this member back.
 	BlockedBy string `json:"blockedBy,omitempty"`
-	// Moved: the step found that its target changed since the plan and applied
-	// nothing; such a failure exits 3. Ours.
+	// Moved reports that the step applied nothing, because its target changed since the plan. Such a failure has exit code
+	// 3.
 	Moved bool `json:"moved,omitempty"`
 	// Cause says why the member was not allowed to start. Reason continues a sentence that begins with its name.
 	Cause  record.Cause `json:"cause,omitempty"`
@@ -218,7 +218,7 @@ type Resumed struct {
 	Applied []string `json:"applied"`
 }
 
-// Green is what a green apply carries.
+// Green describes the apply of a green commit: the merges that it includes, and which approval covers each member.
 type Green struct {
 	Commit  string  `json:"commit"`
 	Base    string  `json:"base"`
@@ -239,7 +239,8 @@ type Merge struct {
 	Invalid string `json:"invalid,omitempty"`
 	// Authors is set under the review rule, if the merge needs an approver who is not one of them.
 	Authors []string `json:"authors,omitempty"`
-	// Missing are the code owners that the merge lacks, and that the pull request above it does not ask for.
+	// Missing are the code owners whose approval the merge lacks, and whom the pull request planned on top of it does not
+	// ask.
 	Missing []gate.Need `json:"missing,omitempty"`
 }
 
@@ -273,8 +274,8 @@ type CoverBy struct {
 // WaveStatus is how a wave or round stands.
 type WaveStatus string
 
-// The wave states. A round uses the same words. One that is covered goes on
-// at once, so "covered" is never how it stands: its Via says it.
+// The statuses of a wave or a round. There is no "covered" status, because a covered wave applies at once; Via records
+// that.
 const (
 	WaveApplied    WaveStatus = "applied"
 	WaveWaiting    WaveStatus = "waiting"
@@ -308,7 +309,8 @@ type Wave struct {
 	Approve    string        `json:"approve,omitempty"` // the line to copy, while it waits
 }
 
-// Round is one more decision about members whose inputs moved.
+// Round is a further plan and approval during an apply, for members whose upstream outputs changed. It also describes the
+// gate of a component or a root.
 type Round struct {
 	Round int `json:"round"` // the first is 2; 0 at a component gate
 	// Component is set if the gate is one of that component's steps.
@@ -322,13 +324,13 @@ type Round struct {
 	ApprovedBy []string      `json:"approvedBy,omitempty"`
 	Sources    string        `json:"sources,omitempty"` // while it waits
 	Approve    string        `json:"approve,omitempty"`
-	// Roots marks a gate of members that no approval covers, where roots advance separately: that of
-	// one root if Component is set, otherwise of all. Reason says why its approvals do not open it.
+	// Roots marks a gate for members that no approval covers, in an environment whose roots advance separately. It is one
+	// root's gate if Component is set, and otherwise that of all such roots. Reason says why its approvals do not open it.
 	Roots  bool   `json:"roots,omitempty"`
 	Reason string `json:"reason,omitempty"`
 }
 
-// RoundMember is a held member and the reads that held it.
+// RoundMember is a member that is planned again in a round, with the upstream outputs whose change caused that.
 type RoundMember struct {
 	Member string `json:"member"`
 	Reads  []Read `json:"reads"`
@@ -356,8 +358,8 @@ type Group struct {
 // OutcomeStatus is how one member of a group ended.
 type OutcomeStatus string
 
-// The group outcomes. A partial one has some of its changes, or all of
-// them and not its state; a failed one tried and has none.
+// The outcomes of a group's member. A partial one has made some of its changes, or all of them without saving its state. A
+// failed one has made none.
 const (
 	OutcomeApplied    OutcomeStatus = "applied"
 	OutcomePartial    OutcomeStatus = "partial"

@@ -57,7 +57,8 @@ func (a Approval) ChangedSince(approval *gate.Record) Approval {
 	return a
 }
 
-// OrByMerge returns the approval of an open pull request whose merge would approve its plan.
+// OrByMerge returns the approval state of an open pull request where merging counts as approving: approved, unless owners
+// or waivers are missing.
 func (a Approval) OrByMerge() Approval {
 	switch {
 	case a.Status == Approved:

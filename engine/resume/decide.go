@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Place is the apply that would carry a record on.
+// Place identifies the new apply that would resume from a [Record].
 type Place struct {
 	Env, Op, Gate, Head, Base string
 	FanOut                    digest.Digest // of what it selected
@@ -20,8 +20,8 @@ type Place struct {
 // A failed component may have made some of its changes.
 func (r Record) Empty() bool { return len(r.Completed) == 0 && len(r.Failed) == 0 }
 
-// Of is the reason why a record is not one of this apply, "" when it is. It is
-// the first look, before anything is asked of the ledger.
+// Of returns why the record is not for the apply p, or "" if it is. It is the first check, and needs nothing from the
+// ledger.
 func (r Record) Of(p Place) string {
 	a := r.Apply()
 	switch {
@@ -43,34 +43,33 @@ func (r Record) Of(p Place) string {
 	return ""
 }
 
-// Plan is every member, planned afresh at the commit of the record.
+// Plan is a fresh plan of every member, at the commit of the [Record].
 type Plan struct {
 	cover.Side
 
 	Nothing   map[string]bool   // as PlanSet of the shell says it
 	Component map[string]string // by member
 	Reads     map[string][]Read // by member
-	// Later are members of gated waves after the first: each is planned again, and
-	// decided, when it is reached, so that what covers it now says nothing.
+	// Later marks the members of gated waves after the first. Each is planned and decided again when its wave is reached,
+	// so it does not matter whether it is covered now.
 	Later map[string]bool
 }
 
-// Approved is what the ledger says now about what the record rests on.
+// Approved is the current state, on the ledger, of the approvals that a [Record] relies on.
 type Approved struct {
-	// Stands: an approval of the record's digest stands at the gate. Document is
-	// that document from the ledger, with the sources it was approved under; its
-	// Doc is nil when the ledger does not have it, or has another.
+	// Stands reports that the gate still has a valid approval of the record's digest. Document is that plan from the
+	// ledger, with its approved sources. Its Doc is nil if the ledger lacks the plan, or has a different one.
 	Stands   bool
 	Document cover.Side
 	// Merges are the approved merges of the range, newest first.
 	Merges []cover.Merge
-	// Gates are the documents of the record's gates that stand, by component.
+	// Gates has, by component, the approved plan of each gate in the record whose approval is still valid.
 	Gates map[string]cover.Side
 }
 
-// Accept decides about a record that is of this apply. The coverage says for each
-// member whether it may apply now; completed ones have nothing to. reason is ""
-// when the record is accepted, else the first condition that does not hold.
+// Accept decides whether an apply may resume from a record that has passed [Record.Of]. covered says for each member
+// whether it may apply now; completed members have nothing to apply. reason is the first condition that fails, or "" if
+// the record is accepted.
 func (r Record) Accept(p Plan, ledger Approved) (covered cover.Report, reason string) {
 	for _, reason := range []string{r.stands(p, ledger), r.CompletedIsDone(p), r.readsAreThose(p)} {
 		if reason != "" {
@@ -98,8 +97,8 @@ func (r Record) Accept(p Plan, ledger Approved) (covered cover.Report, reason st
 	return covered, ""
 }
 
-// byGates checks each member against the document approved at a gate of its component,
-// as far as one was: any other is asked about, or not, as it starts.
+// byGates compares each member with the plan that was approved at its component's gate. A member without such a plan
+// counts as covered, because its gate, if it has one, is decided when it starts.
 func byGates(approved map[string]cover.Side, p Plan, nothing map[string]bool) cover.Report {
 	var report cover.Report
 	for _, m := range p.Doc.Members {
@@ -122,7 +121,7 @@ func (r Record) completed(p Plan, member string) bool {
 	return slices.Contains(r.Completed, p.Component[member])
 }
 
-// stands: the approvals that it rests on still do.
+// stands returns why an approval that the record relies on is no longer valid, or "" if all still are.
 func (r Record) stands(p Plan, ledger Approved) string {
 	a := r.Apply()
 	if a.Via == record.ViaGate {
@@ -155,8 +154,8 @@ func (r Record) stands(p Plan, ledger Approved) string {
 	return ""
 }
 
-// CompletedIsDone is why what applied is not there any more, "" when it is: planning it
-// again changes nothing.
+// CompletedIsDone returns "" if the components that the record lists as applied have no changes in the fresh plan.
+// Otherwise it says which one has changes, or is no longer planned.
 func (r Record) CompletedIsDone(p Plan) string {
 	for _, c := range r.Completed {
 		found := false
@@ -165,8 +164,8 @@ func (r Record) CompletedIsDone(p Plan) string {
 				continue
 			}
 			found = true
-			// The planner's own word is not asked for: outputs that no plan leaves
-			// as they are, such as a time, did apply.
+			// Ignore the planner's own answer, because an output such as a time changes in every plan although it was
+			// applied.
 			if !cover.Nothing(p.Doc, m.Member, true) {
 				return fmt.Sprintf("%s applied, but its new plan has changes", m.Member)
 			}
@@ -178,10 +177,8 @@ func (r Record) CompletedIsDone(p Plan) string {
 	return ""
 }
 
-// readsAreThose: every value that a plan was made with is the one the plan of the
-// record had. A member whose input applied as another value was approved with a
-// value that is not there. What its group would have passed on has a value by now:
-// whether that was approved tells the coverage.
+// readsAreThose returns "" if each member reads the same upstream values as when it was approved, and otherwise says what
+// differs. A value from the member's own group was unknown then, so the coverage check decides about it.
 func (r Record) readsAreThose(p Plan) string {
 	for _, m := range p.Doc.Members {
 		if p.Later[m.Member] {

@@ -1,8 +1,6 @@
-// Package resume decides whether an apply that stopped part way is carried on
-// under the approval it had. A record of it says what applied and under what;
-// everything it rests on is read again, on the ledger, from the remote and in a
-// fresh plan, and compared. A record opens nothing by itself, and one that is
-// refused changes nothing.
+// Package resume decides whether an apply that stopped part way may continue under its earlier approval. A [Record] says
+// what has applied, and under which approvals. Everything that it relies on is read again and compared: the ledger, the
+// remote and a fresh plan. So a record opens no gate by itself, and a refused one changes nothing.
 package resume
 
 import (
@@ -19,20 +17,20 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Record is how far an apply came. It names documents and holds none, and of the
-// outputs that were read it holds hashes: they are compared and never used.
+// Record says how far an apply got. It has only the digests of plans, and only hashes of the outputs that they read, which
+// are compared and never used as values.
 type Record struct {
 	Digest    digest.Digest `json:"digest"`    // component-fan-out of what the apply selected
 	Completed []string      `json:"completed"` // components that applied whole, sorted
 	Failed    []string      `json:"failed"`    // components that did not end well; they carry nothing over
-	// Waves are the gated waves and how they stand; empty where waves are not gated.
+	// Waves are the waves that have gates, with their statuses. It is empty if waves have no gates.
 	Waves []report.Wave `json:"waves,omitempty"`
-	// PrApply or Promote is which apply it was; never both.
+	// PrApply or Promote is set, never both, depending on the command that ran the apply.
 	PrApply *Apply `json:"prApply,omitempty"`
 	Promote *Apply `json:"promote,omitempty"`
 }
 
-// Apply is the apply that the record is of.
+// Apply returns the apply that the record is about: PrApply or Promote.
 func (r Record) Apply() *Apply {
 	if r.Promote != nil {
 		return r.Promote
@@ -40,7 +38,7 @@ func (r Record) Apply() *Apply {
 	return r.PrApply
 }
 
-// Apply is which apply it was, and what allowed it.
+// Apply identifies the apply that a [Record] is about, and the approvals that allowed it.
 type Apply struct {
 	Env  string `json:"env"`
 	Op   string `json:"op"`
@@ -66,7 +64,7 @@ type Merge struct {
 	Members []string      `json:"members"`
 }
 
-// Gate is a gate of a component that let something of it deploy.
+// Gate is a component's gate that opened, and let some of its steps deploy.
 type Gate struct {
 	Op         string        `json:"op"` // the component
 	Gate       string        `json:"gate"`
@@ -74,15 +72,15 @@ type Gate struct {
 	ApprovedBy []string      `json:"approvedBy"`
 }
 
-// Read is an output that a plan was made with, as run.InputRead has it.
+// Read is an upstream output that a plan was made with; see run.InputRead.
 type Read struct {
 	From   string `json:"from"` // component
 	Output string `json:"output"`
 	Hash   string `json:"hash"` // of the exact value, "" for one that was not known, or Within
 }
 
-// Within stands for the hash of a value that the member's group makes: what was
-// approved is the member's plan with whatever that comes to.
+// Within replaces the hash of an output that comes from the member's own group. The approval covers the member's plan with
+// whatever value that output gets.
 const Within = "within its group"
 
 // JSON is the record as its file holds it: 2 spaces, a final LF, no null lists.
@@ -105,8 +103,8 @@ func list(items []string) []string {
 	return out
 }
 
-// Parse reads a record. A field that is missing, unknown or of another shape is
-// an error: another version wrote it, and what it meant can't be told.
+// Parse reads a record. A field that is missing, unknown or of another type is an error, because another version wrote the
+// record and its meaning is not known.
 func Parse(data []byte) (Record, error) {
 	var r Record
 	in := json.NewDecoder(bytes.NewReader(data))

@@ -24,7 +24,7 @@ func WithAdopted(idle map[string]record.Idle, adopted map[string][]record.IdleMe
 	return all
 }
 
-// IdleAndAdopted returns Idle, with what roots adopt in the merges that they have yet to apply.
+// IdleAndAdopted returns s.Idle, plus the earlier merges that each root adopts through a merge that it has yet to apply.
 func (s Span) IdleAndAdopted() map[string]record.Idle {
 	idle := s.Idle
 	for _, m := range slices.Backward(s.Merges) {

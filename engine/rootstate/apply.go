@@ -16,15 +16,16 @@ type Apply struct {
 	Path         Path
 	Commit, Base string
 	Machine      string // the ID of the machine that applies
-	// ByHand reports that a person has run the job or command. Beside has the tokens of the running applies.
+	// ByHand reports that a person has run the job or command. Beside has the tokens of the other applies that are
+	// running.
 	ByHand bool
 	Beside []string
 	// Unlocked are the interrupted groups whose states an administrator has checked.
 	Unlocked []record.ReleasedGroup
-	// ByRoot reports that roots advance separately. Otherwise the apply is a whole, and Approved
-	// reports that its approvals or its gate let it start.
+	// ByRoot reports that roots advance separately. Otherwise they all apply together, and Approved reports that the
+	// merges' approvals or the gate let the apply start.
 	ByRoot, Approved bool
-	// Roots are all those of the environment. Plans has the selected ones, and is nil if planning failed.
+	// Roots are all the roots of the environment. Plans has the selected ones, and is nil if planning failed.
 	Roots []string
 	Plans map[string]Plan
 	// OnlyWave is the only wave to apply; 0 means all.
@@ -56,7 +57,7 @@ type Plan struct {
 	Source string
 	Wave   int
 	Group  []string
-	// Order makes it wait for the planned roots of a lower order.
+	// Order is the root's order setting. The root waits for the planned roots with a lower value.
 	Order int
 	// Locks reports that its backend has a lock which excludes other machines.
 	Locks bool
@@ -93,7 +94,8 @@ func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[str
 		return first.Members[0], first.Also[root]
 	}
 	approved, atGates := a.withoutApprovedMerges(root, approved)
-	// The plan of a cancelled merge may cover the root, but must not hide an older one.
+	// The plan of a merge that was reverted exactly may cover the root, but must not hide an older plan. So try with and
+	// without such plans.
 	uncancelled := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return !p.AtGate && a.Cancels(p.Commit, root) })
 	var verdicts []cover.Verdict
 	for _, plans := range [][]cover.Merge{approved, uncancelled} {

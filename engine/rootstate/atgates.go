@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Approving returns the votes that approve what a merge did to a root, because it was part of a plan at a gate.
-// It returns nil if they are too few. Approvals of the same code elsewhere add up with those at the gate.
+// Approving returns the votes that approve merge m's changes to a root, because m was part of a plan that they approved at
+// a gate. Approvals of the same code elsewhere add up with them. It returns nil if they do not reach the quorum.
 func (s Span) Approving(q Quorum, m cover.Included, root string) Votes {
 	if !q.ReviewRules {
 		m.Authors = nil

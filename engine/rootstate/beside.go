@@ -34,7 +34,8 @@ func Reserved(passes run.Passes, stops Stops) (roots []string) {
 		grown = false
 		for _, name := range lists.Without(main.Order, roots) {
 			m := main.Members[name]
-			// A reader is planned again if what it read changes later in the run, and so are the higher orders.
+			// Also reserve a root that may be planned again: one that reads a root which can still change, or has a higher
+			// order setting than such a root.
 			mayReplan := stops[name].Cause == "" && (m.Order > lowest || slices.ContainsFunc(m.Links.Upstream, isOpen))
 			if isOpen(name) || mayReplan {
 				lowest = min(lowest, m.Order)
@@ -133,7 +134,7 @@ type Estate struct {
 	// Selected are those that the apply would plan. Upstream has what each of them depends on or reads.
 	Selected []string
 	Upstream map[string][]string
-	// Orders has the order of each selected root.
+	// Orders has the order setting of each selected root.
 	Orders map[string]int
 }
 
@@ -172,7 +173,8 @@ func (e Env) Busy(running map[string]*run.State, at Estate) Stops {
 	return queueDependents(busy, queue, at, identities)
 }
 
-// queueDependents adds the roots that depend on one in the queue, have a higher order, or share its component.
+// queueDependents adds to busy the selected roots that depend on a root in queue, have a higher order setting, or share
+// its component.
 func queueDependents(busy Stops, queue []string, at Estate, identities map[string]Identity) Stops {
 	for ; len(queue) > 0; queue = queue[1:] {
 		root := queue[0]

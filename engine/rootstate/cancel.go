@@ -23,7 +23,7 @@ func (r Range) isHeldBy(h record.Hold, root string) bool {
 	return h.Merge == "" || slices.Contains(r.Commits, h.Merge) && !r.HasApplied(root, h.Merge)
 }
 
-// cancelOf returns the hold of a root's merge that was cancelled after the range's holds were read.
+// cancelOf returns the hold, in now, that cancels one of a root's merges and was added after r.Holds were read.
 func (r Range) cancelOf(root string, now record.Holds) (_ record.Hold, found bool) {
 	for _, h := range now.Holds {
 		same := func(read record.Hold) bool { return read.Merge == h.Merge && read.Timestamp == h.Timestamp }

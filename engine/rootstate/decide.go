@@ -101,7 +101,7 @@ func (a Apply) stopDependents(stops Stops) Stops {
 	return stops
 }
 
-// stopHigherOrders adds the roots whose order is higher than that of a stopped one.
+// stopHigherOrders adds the roots whose order setting is higher than that of a stopped root.
 func (a Apply) stopHigherOrders(stops Stops) Stops {
 	if len(stops) == 0 {
 		return stops
@@ -141,7 +141,8 @@ func (a Apply) stopAll(stops Stops) Stops {
 		return stops
 	}
 	for root, p := range a.Plans {
-		// After an apply by root, only its stop records that a root has left its deployed commit.
+		// After an apply by root, only a root's recorded stop shows that it was partly applied, so an empty plan does not
+		// prove it unchanged.
 		partlyApplied := a.Unfinished == "" && a.StartedAt(root) != ""
 		unchanged := p.Empty && !partlyApplied && !a.Holds.Stopped[root].Busy()
 		switch cause := stops[root].Cause; {

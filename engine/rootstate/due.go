@@ -17,9 +17,9 @@ import (
 type Approval struct {
 	// ID is stored in the ledger; see ShortHash. Timestamp is "" for the approval of a merge.
 	ID, Timestamp string
-	// Roots are the only roots that it can let start. It is nil if that is not known.
+	// Roots are the only roots that the approval can let start. It is nil if they are not known.
 	Roots []string
-	// Hotfix reports that it would end a wait for earlier environments.
+	// Hotfix reports that the approval would end a wait for earlier environments.
 	Hotfix bool
 }
 
@@ -34,7 +34,8 @@ type News struct {
 	commit string
 	// known reports that the last apply has recorded which approvals it read.
 	known bool
-	// approved reports an unread approval that could let a root start. newest is the time of the newest of all.
+	// approved reports that an approval which the last apply did not read could let a root start. newest is the time of
+	// the newest approval, read or not.
 	approved bool
 	newest   string
 	hotfix   bool // one of the unread approvals is for a hotfix
@@ -58,7 +59,8 @@ func (e Env) Awaited() (commits []string) {
 	return commits
 }
 
-// News compares the present with what stopped the last apply of a commit. earlier must include Awaited.
+// News returns what has changed since the last apply of a commit stopped: new approvals, and freezes or waits that have
+// ended. earlier must cover the commits from [Env.Awaited].
 func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.Time) News {
 	n := News{commit: commit, known: e.StoppedAt(commit)}
 	isStopped := func(root string) bool { return e.Holds.Stopped[root].Cause != "" }
@@ -87,8 +89,8 @@ func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.T
 	return n
 }
 
-// releaseOf identifies the end of a root's stop. Without it, a second unfreeze at the same commit would have the
-// same [record.Mark] as the first, and start no job.
+// releaseOf returns a text that identifies the event which ended a root's stop. Without it, a second unfreeze at the same
+// commit would have the same [record.Mark] as the first, and start no job.
 func (e Env) releaseOf(name string) string {
 	stop := e.Root(name).Stop
 	if stop.Cause != record.Frozen {
@@ -117,8 +119,8 @@ func (n News) unblocks() bool { return n.approved || len(n.released) > 0 }
 // Repeats reports whether another apply of the commit would only repeat the last one.
 func (n News) Repeats() bool { return n.known && !n.unblocks() }
 
-// Resumes reports whether a server should apply again although no gate of its stored run has opened.
-// By root, that run does not know the gates of earlier runs, so any new approval counts.
+// Resumes reports whether a server should apply again although no gate of its stored run has opened. If roots advance
+// separately, that run does not know the gates of earlier runs, so any new approval counts.
 func (n News) Resumes(byRoot bool) bool {
 	newApproval := n.hotfix || (byRoot && n.approved)
 	return n.known && (len(n.released) > 0 || newApproval)

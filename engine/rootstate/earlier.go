@@ -10,15 +10,16 @@ import (
 // Earlier is what an environment that applies first has done with some merges.
 type Earlier struct {
 	Name string
-	// Wait counts from that environment's apply.
+	// Wait is how long a merge must wait after the earlier environment has applied it.
 	Wait time.Duration
-	// Applied has when it finished each merge, with its checks. The time is zero for a merge that changed nothing there.
+	// Applied has, by commit, when the earlier environment finished each merge, including its checks. The time is zero for
+	// a merge that changed nothing there.
 	Applied map[string]time.Time
-	// Merges are its records of them.
+	// Merges has the earlier environment's merge records, by commit.
 	Merges map[string]record.Merge
 }
 
-// Chain is every environment that applies before one, nearest first.
+// Chain lists every environment that must apply before a given one, nearest first.
 type Chain []Earlier
 
 // stop returns why merges wait for an earlier environment, or the zero Stop. It names the first

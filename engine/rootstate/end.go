@@ -13,12 +13,12 @@ import (
 type End struct {
 	// Token identifies the apply's attempt.
 	Token string
-	// Reserved is set if the apply has not ended, but hands the environment over and continues with these roots.
+	// Reserved is set if the apply has not ended, but lets a newer apply start while it finishes these roots.
 	Reserved []string
 	// Stops is the result of Decide. Results has every planned root, and is nil if the apply did not start.
 	Stops   Stops
 	Results map[string]Result
-	// Record is set if every root is up to date.
+	// Record is the apply record to store. It is set only if every root is up to date.
 	Record *record.Apply
 	// Cancelled says who cancelled the apply, as in "cancelled by alice".
 	Cancelled string
@@ -29,7 +29,8 @@ type End struct {
 	StartedAt, EndedAt string
 	// States is nil if the apply does not track the states of roots.
 	States []StateUse
-	// Ran are the roots that have applied changes at the commit. Idle has the records of the others; see History.
+	// Ran are the roots that have applied changes at the commit. Idle has the idle merges to record for the other roots;
+	// see History.
 	Ran  []string
 	Idle map[string]record.Idle
 }
@@ -49,7 +50,8 @@ type GateKind int
 // The kinds of gate.
 const (
 	NoGate GateKind = iota
-	// RoundGate is that of a round or a wave. It is a ChangedReadGate if an output that the root reads has changed.
+	// RoundGate is the gate of a round or a wave. ChangedReadGate is used instead if an output that the root reads has
+	// changed.
 	RoundGate
 	ChangedReadGate
 	ComponentGate
@@ -105,8 +107,8 @@ func (a Apply) Left(end End) Stops {
 	return left
 }
 
-// After records the end of an apply. One that has started must own the attempt, or continue beside its
-// owner. A correction advances no root, because its commit counts as applied already.
+// After records the end of an apply. An apply that has started must own the environment's attempt, or be finishing its
+// reserved roots. A drift correction advances no root, because its commit counts as applied already.
 func (e *Env) After(a Apply, end End) {
 	own := e.Own(a, end.Token)
 	left := a.Left(end)

@@ -56,12 +56,12 @@ type Past struct {
 
 // History is what the merges behind an apply mean for one root.
 type History struct {
-	// Awaits are the merges that the earlier environments must finish before its code runs. Reads are those
-	// that change a state which it reads there, so that even an empty plan waits.
+	// Awaits are the merges that the earlier environments must finish before the root's code runs. Reads are the merges
+	// that change, in an earlier environment, a state that the root reads, so that even an empty plan waits.
 	Awaits, Reads []string
-	// Dropped and Revoked are the reasons why some approvals do not count for it.
+	// Dropped and Revoked are the reasons why some approvals do not count for the root.
 	Dropped, Revoked []Void
-	// Idle is what to record as its idle merges if its plan is empty.
+	// Idle are the merges to record as idle for the root if its plan is empty.
 	Idle []record.IdleMerge
 }
 
@@ -89,7 +89,7 @@ func (a Apply) Trace(past Past) map[string]History {
 	return all
 }
 
-// dropped says why no earlier environment will try a merge that a root has, or returns the zero Void.
+// dropped returns why merge m, whose changes a root has, will never be tested in an earlier environment, or the zero Void.
 func (p Past) dropped(m record.Merge, root string) Void {
 	lost, found := p.Lost[m.Commit]
 	if !found {
@@ -171,8 +171,8 @@ func (a Apply) revokedOutputs(past Past, root string) []record.Merge {
 	return slices.DeleteFunc(past.uncancelled(merges, a.Upstream[root]...), other)
 }
 
-// untried returns the merges whose code a root would run for the first time: those that it carries or has passed
-// with an empty plan, and those from before it used the files that they changed.
+// untried returns the merges whose code a root would run for the first time: its unapplied and idle merges, and recent
+// merges that edited files which the root began to use only later.
 func (a Apply) untried(past Past, root string) []record.Merge {
 	if len(a.Earlier) == 0 || !a.Plans[root].Runs {
 		return nil
@@ -219,8 +219,9 @@ func (a Apply) voided(p cover.Merge, root string) string {
 	return ""
 }
 
-// Revoked returns why a promote may not apply a root, or "". A revoked merge needs a later approval that includes it:
-// that of a plan of the root, or else the one at the release's own gate, which has a timestamp if it is open.
+// Revoked returns why a promote may not apply one of the roots, or "". A revoked merge needs a later approval that
+// includes it: of a plan of that root, or at the release's own gate. release is the timestamp of the approval at that
+// gate, if it is open.
 func (a Apply) Revoked(approved []cover.Merge, release string) string {
 	for _, root := range slices.Sorted(maps.Keys(a.Plans)) {
 		for _, v := range a.Histories[root].Revoked {

@@ -44,7 +44,8 @@ func (e *Env) Act(act record.FreezeAct, roots []Identity) (overruled bool) {
 	return e.Holds.Act(act)
 }
 
-// withCommands adds the commands of exempted roots, without which their components could not finish.
+// withCommands adds to the roots that are exempt from a freeze the stateless steps of their components, which could not
+// finish otherwise.
 func withCommands(exempt []string, roots []Identity) []string {
 	exempt = slices.Clone(exempt)
 	for _, root := range roots {

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// idle returns the record of a root that passes the apply with an empty plan. It has the approved merges too,
-// because their approvals can still be revoked.
+// idle returns the merges to record as idle for a root whose plan is empty. It includes the approved merges, because their
+// approvals can still be revoked.
 func (a Apply) idle(past Past, root string, carried []record.Merge) (all []record.IdleMerge) {
 	for _, m := range carried {
 		all = append(all, a.asIdle(past, m, root))

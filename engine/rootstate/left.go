@@ -9,16 +9,17 @@ import (
 
 // LeftOut is what a commit says about the roots that its root rules no longer declare.
 type LeftOut struct {
-	// States are those that it leaves out since the last apply.
+	// States are the states whose roots the commit has stopped declaring since the last apply.
 	States map[string]record.LeftState
-	// Missed has, for each merge of the apply, the roots that were left out before they applied it.
+	// Missed has, for each merge of the apply, the roots that stopped being declared before they applied it.
 	Missed   map[string][]string
 	Abandons func(root string) bool
-	// Awaited has each state of the commit, with the environment that has yet to move it here, or "".
+	// Awaited maps each state of the commit to the environment that has yet to approve its move here, or to "".
 	Awaited map[string]string
 }
 
-// KeepLeft updates the records of the roots that are left out. roots are those that the commit has.
+// KeepLeft updates the records of the states whose roots the root rules no longer declare. roots are the roots that the
+// commit has.
 func (e *Env) KeepLeft(now LeftOut, roots []Identity) {
 	states := map[string]record.LeftState{}
 	maps.Copy(states, e.States.Left)
@@ -48,7 +49,7 @@ func (e *Env) KeepLeft(now LeftOut, roots []Identity) {
 	e.States.Awaited = awaited
 }
 
-// releaseLeft ends the records of the states that a root has applied again.
+// releaseLeft removes the record of each state that had lost its root, once a root with that state has applied again.
 func (e *Env) releaseLeft(a Apply, finished func(root string) bool) {
 	maps.DeleteFunc(e.States.Left, func(_ string, left record.LeftState) bool {
 		return slices.Contains(a.Roots, left.Successor) && finished(left.Successor)

@@ -77,7 +77,7 @@ func (r Range) StartedAt(root string) string {
 	return r.Holds.Stopped[root].Started
 }
 
-// concerns is Concerns for a merge that the root has yet to apply.
+// concerns is like Concerns, but returns Unconcerned if the root has already applied the merge.
 func (r Range) concerns(m record.Merge, root string) Concern {
 	if r.HasApplied(root, m.Commit) {
 		return Unconcerned

@@ -55,7 +55,8 @@ func NewLine(commits []string) Line {
 	return l
 }
 
-// Age counts the commits after one. A commit that is not on the branch is older than all.
+// Age returns the number of commits that are newer than the given one. A commit that is not on the branch is older than
+// all.
 func (l Line) Age(commit string) int {
 	if i, found := l.index[commit]; found {
 		return i

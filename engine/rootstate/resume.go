@@ -11,7 +11,8 @@ import (
 
 // Request is a person's request to resume an apply. The zero value asks for every root.
 type Request struct {
-	// Merge limits it to what the merge commit of a pull request has left, and Roots to the named ones.
+	// Merge limits the request to the roots that a pull request's merge commit has left unapplied. Roots limits it to the
+	// named roots.
 	Merge string
 	Roots []string
 }
@@ -84,7 +85,8 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 	return out
 }
 
-// ResumeCorrection is Resume for the unfinished drift correction of some roots. It belongs to no pull request.
+// ResumeCorrection is like Resume, for the unfinished drift correction of some roots. A correction belongs to no pull
+// request, so a request for a merge does not resume it.
 func ResumeCorrection(roots []string, ask Request) Resumption {
 	asksForOthers := len(ask.Roots) > 0 && len(lists.Among(roots, ask.Roots)) == 0
 	if ask.Merge != "" || asksForOthers {

@@ -26,7 +26,7 @@ func (r Range) Cancels(commit, root string) bool {
 	return r.cancelsEdits(commit, root)
 }
 
-// cancelsEdits is Cancels for the root's own inputs.
+// cancelsEdits is like Cancels, but considers only the edits to the root's own inputs.
 func (r Range) cancelsEdits(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool {
 		reverted := revert.Reverts[root]

@@ -55,7 +55,8 @@ func Unapproved(s *record.States) *record.Rewrite {
 	return s.Rewrite
 }
 
-// fenceRewrite refuses the commits before a rewrite. They may be older than the deployed code.
+// fenceRewrite returns an error for a commit from before the branch was rewritten, because it may be older than the
+// deployed code.
 func (e Env) fenceRewrite(commit string, line []string) error {
 	r := e.States.Rewrite
 	if r == nil || commit == r.Commit || older(line, r.Commit, commit) {

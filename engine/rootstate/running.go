@@ -45,8 +45,8 @@ func (a Apply) mayOverlap(step record.Running, p Plan) bool {
 	return step.Machine != a.Machine && !step.Group && !locked
 }
 
-// stopUpstreamOfLost adds the changed roots that an unreachable step reads. A step of this same commit
-// starts only after those have applied.
+// stopUpstreamOfLost also stops the changed roots whose outputs are read by a step that may still be running on another
+// machine. It skips steps of this same commit, which start only after their upstream roots have applied.
 func (a Apply) stopUpstreamOfLost(stops Stops) Stops {
 	for _, lost := range slices.Sorted(maps.Keys(stops)) {
 		if stop := stops[lost]; stop.Cause != record.Unreachable || stop.Started == a.Commit {
@@ -64,15 +64,15 @@ func (a Apply) stopUpstreamOfLost(stops Stops) Stops {
 // Tracked is what an apply knows about its own steps.
 type Tracked struct {
 	Token, Machine string
-	// Open are the steps that it may still start or finish on Machine.
+	// Open are the steps that the apply may still start or finish on Machine.
 	Open []record.Running
 	// Unknown are the roots whose steps started, and left no result. Unsure are those that another machine
 	// may have started before the apply was resumed here.
 	Unknown, Unsure []string
 }
 
-// Track replaces the steps of an apply with those that have not ended. An open step also replaces the
-// earlier ones of its root on this machine, since they did not stop it.
+// Track updates Holds.Running so that it lists only the apply's steps that have not ended. An open step also replaces
+// earlier steps of its root on this machine, which must have ended if they did not stop it.
 func (e *Env) Track(t Tracked) {
 	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
 		if s.Token != t.Token {
@@ -89,8 +89,8 @@ func (e *Env) Track(t Tracked) {
 	e.Holds.Running = append(e.Holds.Running, t.Open...)
 }
 
-// recordRunning forgets the steps of the roots that an apply has brought up to date or no longer has, and
-// marks those that have stopped it.
+// recordRunning removes from Holds.Running the steps of roots that the apply has brought up to date or no longer has. It
+// marks as Lost the steps that stopped a root in this apply.
 func (e *Env) recordRunning(a Apply, end End, own func(root string) bool) {
 	left := a.Left(end)
 	ran := end.Record != nil || end.Results != nil

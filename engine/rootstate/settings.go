@@ -36,8 +36,8 @@ func (e SettingsEdit) RestoredBy(later SettingsEdit) []string {
 	return slices.DeleteFunc(both, func(path string) bool { return e.Before == nil || later.After[path] != e.Before[path] })
 }
 
-// Reaches reports whether another member has one of the values that the edit changed. The roots of one root rule
-// share values in this way.
+// Reaches reports whether another member's settings have one of the new values of the edit, at the same path. The roots of
+// one root rule share values in this way.
 func (e SettingsEdit) Reaches(other Settings) bool {
 	shared := func(path string) bool { return e.After[path] != "" && other[path] == e.After[path] }
 	return e.Before != nil && slices.ContainsFunc(e.Paths(), shared)

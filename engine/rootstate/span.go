@@ -47,10 +47,10 @@ func (s Span) MergeCommits() (commits []string) {
 	return commits
 }
 
-// From leaves out the merges that are newer than the one at a position. Roots get the names that they had then.
+// From returns the span without the merges that are newer than s.Merges[position]. Roots get the names that they had then.
 func (s Span) From(position int) Span { return s.WithMerges(s.MergeCommits()[position:], s.Records) }
 
-// Position counts the merges that are newer than one. It is -1 for a commit that is not among them.
+// Position returns the index of a commit in s.Merges, which is newest first, or -1.
 func (s Span) Position(commit string) int { return indexOfMerge(s.Merges, commit) }
 
 // Record returns the stored record of a merge, or nil.

@@ -11,7 +11,7 @@ import (
 // StateUse is what one pass of an apply did to a root's Terraform state.
 type StateUse struct {
 	Root string
-	// Read reports that the plan read a state. Lineage and Resources are as its apply leaves them.
+	// Read reports that the plan read a state. Lineage and Resources describe that state after the apply.
 	Read      bool
 	Lineage   string
 	Resources int

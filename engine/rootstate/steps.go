@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// recordStep stores every unfinished commit of a step, because each may have deployed other resources.
+// recordStep records a run of a step that has no state. It keeps every commit at which the step started without finishing,
+// because each may have deployed other resources.
 func (e *Env) recordStep(use StateUse, commit string) {
 	runs := e.States.Steps[use.Root]
 	switch {
@@ -24,8 +25,9 @@ func (e *Env) recordStep(use StateUse, commit string) {
 	e.States.Steps[use.Root] = runs
 }
 
-// StartByHand records that a fan-out or a run has started a step without a state. Its commit counts as unfinished
-// until an apply has checked the step. Once done, the step has dealt with what earlier starts left.
+// StartByHand records that a fan-out or a manual run has started a step without a state. Its commit counts as unfinished
+// until an apply has checked the step. If done is true, the earlier unfinished commits are forgotten, because the step has
+// cleaned up after them.
 func (e *Env) StartByHand(member, commit string, done bool) {
 	if runs := e.States.Steps[member]; done && len(runs.Started) > 0 {
 		e.States.Steps[member] = record.StepRuns{Applied: runs.Applied}

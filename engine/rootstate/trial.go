@@ -8,11 +8,11 @@ import (
 	"github.com/chant-bot/chant/engine/lists"
 )
 
-// TrialRoots returns those of the roots that a merge changed in an earlier environment which may try it for a root.
-// changed are the ones that it changed in the root's own environment.
+// TrialRoots returns the roots of an earlier environment that test a merge's change for root. earlier are the roots that
+// the merge changed in that environment, and changed those in root's own.
 //
-// No declaration pairs roots, so their names do: dev-db tries the change of prod-db. If the root has no such
-// counterpart, any of them may be its trial.
+// No declaration pairs roots, so their names do: dev-db tests the change of prod-db. If root has no such counterpart, all
+// of earlier are returned.
 func TrialRoots(earlier, changed []string, root string, upstream []string) []string {
 	all := lists.Union([]string{root}, changed)
 	if !slices.ContainsFunc(earlier, func(name string) bool {
@@ -41,12 +41,13 @@ func sharedWords(a, b string) int {
 	return len(lists.Among(words(a), words(b)))
 }
 
-// TrialFiles returns the files in which an earlier environment tries a merge for a root. It takes the files
+// TrialFiles returns the files whose edits test a merge for a root in an earlier environment. The arguments are the files
 // that the merge edits for that environment, for the root, and for all roots of the root's environment.
 func TrialFiles(earlier, root, allRoots []string) []string {
 	if len(lists.Among(root, earlier)) == 0 {
 		return earlier // any of them may be the counterpart of the root's edit
 	}
-	// The root's own edit is tried there. What other roots share is their trial.
+	// The earlier environment shares an edited file with the root, so that edit is tested there. Files that it shares with
+	// other roots test those roots instead.
 	return lists.Without(earlier, lists.Union(slices.Clone(root), allRoots))
 }

@@ -34,8 +34,7 @@ type Event struct {
 	Error      string      `json:"error,omitempty"`
 }
 
-// events is what happened in this state, in order, without the start and the end
-// of the run.
+// events returns the progress events of this pass in order, without the start and the end of the run.
 func (s *State) events() []Event {
 	var events []Event
 	waves, components := s.spans()
@@ -111,8 +110,8 @@ func (s *State) moments() []moment {
 	return out
 }
 
-// span is when the first part of something started and, once every part is
-// final, when the last one ended. A part that was blocked or held never started.
+// span has the sequence numbers at which a wave, a component or a phase started and, once all its members are final,
+// ended. A member that was blocked or held never started.
 type span struct {
 	first, last int
 	open        bool
@@ -154,7 +153,7 @@ func (s *State) spans() (map[int]*span, map[string]*span) {
 	return waves, components
 }
 
-// close drops the end of what is still open.
+// close clears the span's end if one of its members is not final yet.
 func (x *span) close() {
 	if x.open {
 		x.last = 0
@@ -168,7 +167,7 @@ func (m *MemberState) levels() project.Position {
 	return m.Position
 }
 
-// phase is the span of the phase that contains m at one depth.
+// phase returns the span of the phase that contains m at the given nesting depth.
 func (s *State) phase(m *MemberState, depth int) *span {
 	x := &span{}
 	for _, name := range s.Order {

@@ -2,11 +2,9 @@ package run
 
 import "slices"
 
-// A group is planned and applied as one: its members stand in one wave, start at
-// one time, and each has an end of its own.
+// A group is planned and applied as one. Its members are in one wave and start together, but each has its own outcome.
 
-// group are the members that a member is planned and applied with, itself included,
-// in order; itself alone where it is in no group.
+// group returns the members of m's group in order, including m. It returns only m if m is in no group.
 func (s *State) group(m *MemberState) []*MemberState {
 	if m.Group == "" {
 		return []*MemberState{m}
@@ -20,7 +18,7 @@ func (s *State) group(m *MemberState) []*MemberState {
 	return out
 }
 
-// Group are the names of the members that a member starts with, itself included.
+// Group returns the names of the members that start together with a member, including that member.
 func (s *State) Group(member string) []string {
 	var out []string
 	for _, m := range s.group(s.Members[member]) {
@@ -29,8 +27,8 @@ func (s *State) Group(member string) []string {
 	return out
 }
 
-// ready reports that everything ended well which a member, and what it starts with,
-// waits for. What its group makes itself is not waited for.
+// ready reports whether everything that m and its group wait for has applied or had no changes. Dependencies within the
+// group do not count.
 func (s *State) ready(m *MemberState) bool {
 	return !slices.ContainsFunc(s.group(m), func(mate *MemberState) bool {
 		return slices.ContainsFunc(s.before(mate), func(b *MemberState) bool {
@@ -39,8 +37,8 @@ func (s *State) ready(m *MemberState) bool {
 	})
 }
 
-// broken is a member of the group that will not start with it, nil for none: then the
-// plan of the group can't be applied, and the rest is planned again.
+// broken returns a member of m's group that is held or blocked, or nil. The group's plan then cannot be applied, and its
+// other members are planned again.
 func (s *State) broken(m *MemberState) *MemberState {
 	if m.Group == "" {
 		return nil
@@ -53,8 +51,7 @@ func (s *State) broken(m *MemberState) *MemberState {
 	return nil
 }
 
-// sameGroup reports that two components start together: one has a member in a group,
-// and so has the other.
+// sameGroup reports whether two components, given by their units, are in one group and so start together.
 func sameGroup(a, b []Unit) bool {
 	return len(a) == 1 && len(b) == 1 && a[0].Group != "" && a[0].Group == b[0].Group
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// InputRead is one upstream output a member was planned with. It holds no
-// sensitive value: Planned and Now are what people are shown.
+// InputRead is an upstream output that a member was planned with. It holds no sensitive value: Planned and Now are texts
+// to show to people.
 type InputRead struct {
 	From    string `json:"from"` // component
 	Output  string `json:"output"`
@@ -33,7 +33,7 @@ const InGroup = "(passed on in its group)"
 // NotKept stands for a value of which only its hash was kept.
 const NotKept = "(another value)"
 
-// PlannedRead notes the value a member was planned with. An absent value was not
+// PlannedRead returns the InputRead for the value that a member was planned with. An absent value means that it was not
 // known.
 func PlannedRead(from, output string, value digest.Value, sensitive bool) InputRead {
 	r := InputRead{From: from, Output: output, Planned: shown(value, sensitive), Sensitive: sensitive}
@@ -43,8 +43,7 @@ func PlannedRead(from, output string, value digest.Value, sensitive bool) InputR
 	return r
 }
 
-// StateRead is PlannedRead for terraform_remote_state, whose reader may supply a default
-// for a missing output.
+// StateRead is like PlannedRead, for terraform_remote_state, whose reader may supply a default for a missing output.
 func StateRead(from, output string, value digest.Value, sensitive bool) InputRead {
 	if value.IsAbsent() {
 		value = digest.NullValue()
@@ -54,10 +53,9 @@ func StateRead(from, output string, value digest.Value, sensitive bool) InputRea
 	return r
 }
 
-// Moved compares a read with the value standing now, just before the member
-// starts. A read that was not known when it was planned always moved; so has one
-// whose output is gone, or differs in anything, also in digits a double cannot
-// hold. The returned read says what it is now.
+// Moved reports whether an output has changed since the member was planned, given its value just before the member starts.
+// It has if it was unknown then, is gone now, or differs even in digits that a double cannot hold. The returned read has
+// Now set.
 func (r InputRead) Moved(now digest.Value, sensitive bool) (InputRead, bool) {
 	if r.Optional && now.IsAbsent() {
 		now = digest.NullValue()
@@ -70,8 +68,7 @@ func (r InputRead) Moved(now digest.Value, sensitive bool) (InputRead, bool) {
 	return r, r.Hash == "" || now.IsAbsent() || exactHash(now) != r.Hash
 }
 
-// MovedTo compares a read with the same one of a newer plan, as Moved does with a
-// value.
+// MovedTo is like Moved, but takes the current value from the same read in a newer plan.
 func (r InputRead) MovedTo(now InputRead) (InputRead, bool) {
 	r.Sensitive = r.Sensitive || now.Sensitive
 	r.Now = now.Planned
@@ -98,8 +95,8 @@ func shown(v digest.Value, sensitive bool) string {
 	return string(text)
 }
 
-// exactHash is over the value's exact text, keys sorted: numbers that round to
-// one double stay apart, and a number spelled another way counts as moved.
+// exactHash hashes a value's exact JSON text, with sorted keys. So numbers that round to one double differ, and so do two
+// spellings of one number.
 func exactHash(v digest.Value) string {
 	text, err := v.MarshalJSON()
 	if err != nil {

@@ -5,13 +5,11 @@ import (
 	"slices"
 )
 
-// Passes are the states of one apply, in the order they were carried out: the
-// main one, which has every member, and one for each set of members that was
-// planned again against the outputs that stood then. A member stands where the
-// last state that has it says.
+// Passes are the passes of one apply, in order: the main one, which has every member, and one for each set of members that
+// was planned again with newer outputs. A member's status is the one in the last pass that has it.
 type Passes []*State
 
-// Member is where a member stands, nil for one the apply does not have.
+// Member returns a member's state in the last pass that has it, or nil if the apply lacks that member.
 func (p Passes) Member(name string) *MemberState {
 	for _, s := range slices.Backward(p) {
 		if m := s.Members[name]; m != nil {
@@ -21,7 +19,7 @@ func (p Passes) Member(name string) *MemberState {
 	return nil
 }
 
-// order is every member, as the main state has them.
+// order returns the names of all members, in the order of the main pass.
 func (p Passes) order() []string {
 	if len(p) == 0 {
 		return nil
@@ -29,7 +27,7 @@ func (p Passes) order() []string {
 	return p[0].Order
 }
 
-// Members are all of them, in order.
+// Members returns the current state of every member, in order.
 func (p Passes) Members() []*MemberState {
 	out := make([]*MemberState, 0, len(p.order()))
 	for _, name := range p.order() {
@@ -38,7 +36,7 @@ func (p Passes) Members() []*MemberState {
 	return out
 }
 
-// Held are the members that a next pass is to plan again, in order.
+// Held returns the members that the next pass must plan again, in order.
 func (p Passes) Held() []string {
 	var out []string
 	for _, m := range p.Members() {
@@ -49,7 +47,7 @@ func (p Passes) Held() []string {
 	return out
 }
 
-// Halted is why nothing more may start, "" while it may.
+// Halted returns why no more members may start, or "" if they may.
 func (p Passes) Halted() string {
 	for _, s := range p {
 		if s.Halted != "" {
@@ -65,10 +63,9 @@ func (p Passes) Complete() bool {
 	return len(p) > 0 && !slices.ContainsFunc(p.Members(), func(m *MemberState) bool { return !m.Status.ended() })
 }
 
-// Done reports that nothing runs and nothing more will start, and how the apply
-// ended: failed if anything failed or its end is not known, else waiting if
-// anything is held, else applied, or nothing when nothing changed. What a halted
-// apply did not start waits.
+// Done reports whether nothing runs and nothing more will start, and how the apply ended. The result is failed if a member
+// failed or has an unknown outcome, or else waiting if one is held or was not started because of a halt. Otherwise it is
+// applied, or nothing if nothing changed.
 func (p Passes) Done() (result Result, done bool) {
 	result = ResultNothing
 	halted := p.Halted() != ""
@@ -116,9 +113,8 @@ func (p Passes) Adopt(member string, o Outcome) bool {
 	return false
 }
 
-// Spread blocks the held members of which a later pass failed what they depend
-// on. The main state knows every dependency, and its order goes dependencies
-// first, so one look reaches everything.
+// Spread blocks each held member whose dependency has failed in a later pass. The main pass lists dependencies first, so
+// one loop over it reaches every member.
 func (p Passes) Spread() {
 	for _, name := range p.order() {
 		m := p.Member(name)
@@ -134,8 +130,7 @@ func (p Passes) Spread() {
 	}
 }
 
-// Dependents are those of the named members and everything that follows from one
-// of them, in order.
+// Dependents returns the named members and every member that waits for one of them, directly or not, in order.
 func (p Passes) Dependents(members []string) []string {
 	var out []string
 	found := map[string]bool{}
@@ -149,9 +144,8 @@ func (p Passes) Dependents(members []string) []string {
 	return out
 }
 
-// Events is everything that happened so far, in order. They are derived from the
-// states alone, so a restart reports the same ones again and then goes on. over
-// says that no pass follows, which the states can't know.
+// Events returns the progress events so far, in order. They are derived from the passes alone, so a restarted run reports
+// the same ones again. over says that no further pass follows, which the passes cannot tell.
 func (p Passes) Events(over bool) []Event {
 	var events []Event
 	for i, s := range p {
@@ -167,7 +161,8 @@ func (p Passes) Events(over bool) []Event {
 	return events
 }
 
-// Cancel fails every member that has not started, or blocks it behind one that it fails.
+// Cancel fails every member that has not started, with message as its error. A member that depends on one of those is
+// blocked instead.
 func (p Passes) Cancel(message string) {
 	for _, m := range p.Members() {
 		if m.Status == Pending {

@@ -9,7 +9,8 @@ import (
 
 // Progress is what a driver has seen of the resources of a step that did not succeed. The zero value knows nothing.
 type Progress struct {
-	// Resources are keyed by record.ChangeName. Rest is the outcome of the operations that they lack.
+	// Resources has the operations seen on each resource, by record.ChangeName. Rest is the outcome of all operations that
+	// are not listed.
 	Resources map[string]Operations `json:"resources,omitempty"`
 	Rest      record.Outcome        `json:"rest,omitempty"`
 	// State has the objects that Terraform manages after the step. Unread reports that they are not known.
@@ -61,7 +62,8 @@ func (p *Progress) LoseProcess() {
 	}
 }
 
-// LoseOutput is LoseProcess for a step that may also have started other operations.
+// LoseOutput is like LoseProcess, for a step whose output was lost. Operations that were not seen get an unknown outcome
+// too.
 func (p *Progress) LoseOutput() {
 	p.LoseProcess()
 	p.Rest = record.OutcomeUnknown

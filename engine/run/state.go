@@ -1,8 +1,6 @@
-// Package run is one apply as a state machine: which member may start, what a
-// failure blocks, what a moved input holds back, and what a crash leaves
-// unknown. A State is plain data that survives a crash as JSON. The package runs
-// nothing and reads no clock; its caller stores the state before a step starts and
-// after it ends.
+// Package run is the state machine of one apply: which member may start, what a failure blocks, what a changed upstream
+// output holds back, and what a crash leaves unknown. A State is plain data that survives a crash as JSON. The package
+// runs nothing and reads no clock; its caller stores the state before a step starts and after it ends.
 package run
 
 import (
@@ -14,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Status is where one member stands.
+// Status says how far one member of an apply has got.
 type Status string
 
 // The statuses. Pending and Running are open, the others final.
@@ -32,10 +30,10 @@ const (
 // Final reports that a member in this status will not run any more.
 func (s Status) Final() bool { return s != Pending && s != Running }
 
-// ended reports that what depends on the member may start.
+// ended reports whether a member in this status has succeeded, so that its dependents may start.
 func (s Status) ended() bool { return s == Applied || s == NoChanges }
 
-// bad reports that what depends on the member is blocked.
+// bad reports whether a member in this status blocks its dependents.
 func (s Status) bad() bool { return s == Failed || s == Unknown || s == Blocked }
 
 // State is one apply. Change it only through its methods.
@@ -52,9 +50,9 @@ type State struct {
 	Order     []string            `json:"order"`     // members: by wave, then component, then step
 	// Members by change-set member.
 	Members map[string]*MemberState `json:"members"`
-	// Halted is why nothing more may start, "" while it may.
+	// Halted is why no more members may start, or "" if they may.
 	Halted string `json:"halted,omitempty"`
-	// Seq counts what happened; see Events.
+	// Seq is the last sequence number given to a member's start or end. The numbers order the events; see [Passes.Events].
 	Seq int `json:"seq"`
 	// Independent reports that a member waits only for what it depends on, not for whole waves.
 	Independent bool `json:"independent,omitempty"`
@@ -68,19 +66,18 @@ type MemberState struct {
 	Phase     string `json:"phase"`
 	Step      string `json:"step"` // capability, "terraform-apply"
 	Wave      int    `json:"wave"` // 1-based
-	// Order is that of its Unit.
+	// Order is the order setting of the member's [Unit].
 	Order int `json:"order,omitempty"`
 	// Position is empty in a state that an earlier release stored; such steps run in order.
 	Position project.Position `json:"position,omitempty"`
-	// Group is what it is planned and applied with, as one; "" for nothing.
+	// Group names the group with which the member is planned and applied as one, or is "".
 	Group  string `json:"group,omitempty"`
 	Status Status `json:"status"`
 	Error  string `json:"error,omitempty"` // for people
-	// Moved: the step found that its target changed since the plan and applied
-	// nothing.
+	// Moved reports that the step applied nothing, because its target changed since the plan.
 	Moved bool `json:"moved,omitempty"`
-	// BlockedBy is the component at the root of a block or hold; "" when the
-	// member is held for its own inputs.
+	// BlockedBy is the component that originally caused the member to be blocked or held. It is "" if the member is held
+	// because its own inputs changed.
 	BlockedBy string      `json:"blockedBy,omitempty"`
 	Reads     []InputRead `json:"reads,omitempty"` // on a held member: the reads that moved
 	Started   int         `json:"started,omitempty"`
@@ -99,7 +96,7 @@ type Links struct {
 	Upstream []string `json:"upstream,omitempty"`
 	// State is a hash of its state's location, or "".
 	State string `json:"state,omitempty"`
-	// Gated reports that a gate follows it, which the apply checks when it ends.
+	// Gated reports that a gate follows the member, which the apply checks when it ends.
 	Gated bool `json:"gated,omitempty"`
 }
 
@@ -109,10 +106,10 @@ type Unit struct {
 	Component string `json:"component"`
 	Phase     string `json:"phase"`
 	Step      string `json:"step"`
-	// Group names those that are planned and applied as one; "" for none. Each is the
-	// only unit of its component, and all stand in one wave.
+	// Group names the group of units that are planned and applied as one, or is "". Each of them is the only unit of its
+	// component, and all are in one wave.
 	Group string `json:"group,omitempty"`
-	// Order makes it wait for every unit of a lower order. Those must be in earlier waves.
+	// Order makes the unit wait for every unit with a lower Order. Those must be in earlier waves.
 	Order int `json:"order,omitempty"`
 }
 
@@ -133,10 +130,9 @@ type Config struct {
 	Links map[string]Links
 }
 
-// New is an apply of which nothing has started. It refuses a component that
-// stands in two waves or has no member, a member named twice or of a component
-// outside the waves, and a dependency that stands neither in an earlier wave nor in
-// the same group.
+// New returns the state of an apply in which nothing has started. It refuses a component that is in two waves or has no
+// member, a member that is named twice or whose component is in no wave, and a dependency that is neither in an earlier
+// wave nor in the same group.
 func New(c Config) (State, error) {
 	s := State{
 		Commit: c.Commit, Base: c.Base, Env: c.Env, Member: c.Member, Digest: c.Digest, Via: c.Via,
@@ -197,8 +193,8 @@ func (s *State) add(units []Unit, component string, wave int) error {
 	return nil
 }
 
-// before are the members a member waits for: the earlier steps of its component, unless a
-// parallel phase has both, every member of the components that one depends on, and those of a lower order.
+// before returns the members that m waits for: the earlier steps of its component that do not run in parallel with it, the
+// members of the components that it depends on, and the members with a lower Order.
 func (s *State) before(m *MemberState) []*MemberState {
 	var out []*MemberState
 	earlier := true
@@ -266,5 +262,5 @@ const (
 	ResultNothing Result = "nothing"
 )
 
-// Done is Passes.Done of this state alone.
+// Done is like [Passes.Done], for this pass alone.
 func (s *State) Done() (result Result, done bool) { return Passes{s}.Done() }

@@ -10,15 +10,14 @@ type Outcome struct {
 	NoChanges bool // nothing was to apply; Error is empty
 	Moved     bool // the target changed since the plan and nothing was applied
 	Unknown   bool // the end was not seen
-	// NotReached: the apply of its group ended before anything of it was begun. It is
-	// planned again, without what failed.
+	// NotReached reports that the group's apply ended before it began this member. The member is planned again, without
+	// those that failed.
 	NotReached bool
 	Error      string // for people; empty when it ended well
 }
 
-// Start marks a member, and what it is applied with, as running. Store the state after it and before the step
-// starts, so that a crash in between is seen. It refuses a member that Next does
-// not offer: a step is never started twice.
+// Start marks a member and the rest of its group as running. Store the state after this call and before the step starts,
+// so that a crash in between is noticed. It refuses a member that Next does not return, so no step starts twice.
 func (s *State) Start(member string) error {
 	if !slices.Contains(s.Next(), member) {
 		return fmt.Errorf("member %q may not start: %s", member, s.why(member))
@@ -68,8 +67,8 @@ func (s *State) Settle(member string, o Outcome) error {
 	return nil
 }
 
-// Hold keeps back a member whose inputs moved, and with it what depends on it.
-// Only a member that may start now can be held.
+// Hold keeps back a member whose upstream outputs changed since its plan, together with its dependents. Only a member that
+// may start now can be held.
 func (s *State) Hold(member string, moved []InputRead) error {
 	if !slices.Contains(s.Next(), member) {
 		return fmt.Errorf("member %q cannot be held: %s", member, s.why(member))
@@ -80,9 +79,8 @@ func (s *State) Hold(member string, moved []InputRead) error {
 	return nil
 }
 
-// HoldBack keeps back a member before anything of this state started, and with it
-// what depends on it: a pass of its own plans it again. reads are the ones that
-// moved, where that is why.
+// HoldBack keeps back a member and its dependents before this pass starts anything, so that a later pass plans them again.
+// reads are the upstream outputs that changed, if that is the reason.
 func (s *State) HoldBack(member string, reads []InputRead) error {
 	m := s.Members[member]
 	if m == nil || m.Status != Pending && m.Status != Held {
@@ -93,17 +91,16 @@ func (s *State) HoldBack(member string, reads []InputRead) error {
 	return nil
 }
 
-// Halt lets nothing more start: the approval no longer stands, the lease cannot
-// be renewed, or another run took over. What runs may end.
+// Halt prevents any more members from starting, as when the approval is revoked, the lease cannot be renewed, or another
+// run has taken over. Running members may finish.
 func (s *State) Halt(reason string) {
 	if s.Halted == "" {
 		s.Halted = reason
 	}
 }
 
-// NotStarted takes back the start of a member, and of what it was to be applied with,
-// of which it is known that its step never began, such as when the process that was about to begin it died:
-// it may start again.
+// NotStarted undoes Start for a member and its group, so that they may start again. Call it only if the step is known not
+// to have begun, as when the process that was about to begin it died.
 func (s *State) NotStarted(member string) error {
 	m := s.Members[member]
 	if m == nil || m.Status != Running {
@@ -117,9 +114,8 @@ func (s *State) NotStarted(member string) error {
 	return nil
 }
 
-// Recover is called once after a crash, after every running member whose end a
-// supervisor saw was settled: the rest may have ended in any way, so they are
-// unknown and not repeated from their plan. A fresh plan decides.
+// Recover marks the members that are still running as unknown, so that they are planned again and not repeated from their
+// saved plan. Call it once after a crash, after settling every member whose outcome a supervisor saw.
 func (s *State) Recover() {
 	for _, name := range s.Order {
 		m := s.Members[name]
@@ -132,11 +128,9 @@ func (s *State) Recover() {
 	s.spread()
 }
 
-// spread gives blocks and holds to what depends on them, and holds what was to be
-// applied with them. A block wins over a hold, since a held member whose other
-// dependency failed cannot be planned in a round. Order goes dependencies first, so
-// one pass reaches everything, but for a group: that is held as far as its first
-// member, and with it what follows that one.
+// spread extends each block and hold to the member's dependents, and holds the rest of its group. A block wins over a
+// hold, because a member with a failed dependency cannot be planned in a round. It repeats until nothing changes, because
+// holding a group can affect members that come earlier in the order.
 func (s *State) spread() {
 	for again := true; again; {
 		again = false
@@ -176,7 +170,7 @@ func (m *MemberState) end(s *State) {
 	}
 }
 
-// root is the component that a block or hold is blamed on.
+// root returns the component that originally caused m's block or hold, which may be m's own.
 func root(m *MemberState) string {
 	if m.BlockedBy != "" {
 		return m.BlockedBy

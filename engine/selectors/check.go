@@ -129,8 +129,7 @@ func (c *checker) repository(item Item, served bool) {
 	}
 }
 
-// withoutEnv reports a repository that an entry names although it has none of the entry's environments, while others
-// do.
+// withoutEnv reports each repository that an entry names, but that has none of the entry's environments.
 func (c *checker) withoutEnv(e Entry, repos []Repository) {
 	for _, item := range e.Items[Repositories] {
 		at := slices.IndexFunc(repos, func(r Repository) bool { return c.selects(item, r.Repo) })

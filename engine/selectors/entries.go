@@ -32,9 +32,10 @@ type Item struct {
 	Text string
 }
 
-// Entry has the selectors of one element of a list, such as pools[1], or one item of a setting that is no such list.
+// Entry has the selecting fields of one element of a list of settings, such as pools[1]. For a setting that is not such a
+// list, it has one item.
 type Entry struct {
-	// List is the key of that list, or "" for a setting that is no list.
+	// List is the key of the list that the entry belongs to, such as pools, or "" if it belongs to none.
 	List string
 	// Items and First are keyed by the value of the "selects" tag.
 	Items map[string][]Item

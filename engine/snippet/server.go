@@ -21,7 +21,7 @@ func (s Server) Block(fields ...Field) Block { return In(s.Name(), fields...) }
 
 var notInFileName = regexp.MustCompile(`[^\w.]+`)
 
-// beside suggests an absolute path for a file with secrets.
+// beside suggests an absolute path for a file with secrets, in the directory of the server's configuration file.
 func (s Server) beside(words ...string) string {
 	dir := "/path/to"
 	if path.IsAbs(string(s)) {

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// alsoApproved returns [Story.AlsoApproved]. It cannot be derived from the plan's changes, because some edits, such as
-// that of a provisioner, change no resource.
+// alsoApproved returns, for each gate, the other unapproved merges that an approval there would approve too. They cannot
+// be derived from the plan's changes, because some edits, such as that of a provisioner, change no resource.
 func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
 	all := t.unapprovedIn(names(r.Members))
 	byGate := map[string][]record.Merge{r.Gate: all}

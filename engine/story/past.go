@@ -44,7 +44,8 @@ type Settled struct {
 	effect changeset.Action
 }
 
-// Sum returns what two changes to a resource count as together. earlier may be "".
+// Sum returns the single action that two successive changes to a resource amount to, such as a replacement for a delete
+// and a create. earlier may be "".
 func Sum(earlier, later changeset.Action) changeset.Action {
 	destroyed := earlier == changeset.Delete || earlier == changeset.Replace
 	existsAgain := later == changeset.Create || later == changeset.Update

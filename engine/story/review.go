@@ -40,8 +40,8 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	return len(cover.ByApproved(earlier, now.Side, now.Nothing).Uncovered()) == 0
 }
 
-// withSharesApplied updates the old values in an earlier plan for the resources that other merges have changed too. The
-// new values, which a reviewer approves, stay as they were shown.
+// withSharesApplied returns an earlier plan with the current old values of the resources that other merges have changed
+// too. The new values, which a reviewer approves, stay as they were shown.
 func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Document {
 	present := map[Part][]changeset.Attribute{}
 	for _, e := range now.Doc.Entries {

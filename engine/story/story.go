@@ -128,7 +128,7 @@ func Tell(past Past, run Run) Story {
 func (t teller) attribute(m report.Member) (own bool) {
 	root := m.Member
 	done := t.run.HasApplied(root, t.Merge.Commit)
-	// If an earlier run finished the root for this merge, this run has it only for a later one.
+	// If an earlier run finished the root for this merge, this run includes the root only because of a later merge.
 	finishedEarlier := done
 	if at := t.finishedAt(root); at != "" {
 		finishedEarlier = at != t.run.Report.Head
@@ -205,8 +205,8 @@ func (t teller) without(merges []record.Merge) []record.Merge {
 	return slices.DeleteFunc(merges, func(m record.Merge) bool { return m.Commit == t.Merge.Commit })
 }
 
-// creditOwn makes the report name the merge's own approval for each root that a later pull request's approval covers
-// only because its plan inherited the change.
+// creditOwn makes the report name this merge's own approval for each root that a later pull request's approval covers only
+// because that pull request's plan inherited the change.
 func (t teller) creditOwn(r report.Report) report.Report {
 	if r.Green == nil {
 		return r
@@ -442,7 +442,7 @@ func Stopped(m record.Merge, stops map[string]record.Stop) (own map[string]recor
 		concern := rootstate.Concerns(m, root, stop.Upstream)
 		unlisted := m.Own[root] == nil
 		unconcerned := concern == rootstate.Unconcerned && unlisted
-		// Without a plan, only a freeze is known not to come from an upstream change.
+		// Without a plan, only a freeze is known not to be caused by this merge's change to an upstream root.
 		frozenDependent := concern == rootstate.Indirect && stop.Cause == record.Frozen
 		inherited := frozenDependent && m.Own != nil && unlisted
 		if unconcerned || inherited {

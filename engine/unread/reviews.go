@@ -25,7 +25,8 @@ func (i Item) mayBe(r Review) bool {
 	return r.Author == i.Author.ID
 }
 
-// Follows reports whether a listed review is the approval that the item announces, or an older one by the same user.
+// Follows reports whether a review that the forge lists is the approval that the item announces, or an older one by the
+// same user.
 func (i Item) Follows(r Review) bool {
 	return i.mayBe(r) && (i.Ref.ID != 0 || !r.At.After(i.Received))
 }

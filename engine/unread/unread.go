@@ -120,7 +120,8 @@ func (l List) Find(item Item) (Item, bool) {
 	return item, false
 }
 
-// Released removes those of an item's stops for which end is true. The item is still read if it appears.
+// Released returns the list without those of an item's stops for which end is true. The item stays in the list, so that it
+// is still read if the forge shows it.
 func (l List) Released(item Item, end func(Stop) bool) List {
 	out := slices.Clone(l)
 	if i := slices.IndexFunc(out, item.Is); i >= 0 {
@@ -129,8 +130,9 @@ func (l List) Released(item Item, end func(Stop) bool) List {
 	return out
 }
 
-// Hold says whether unread items affect an apply. wait is true while one may soon be read. Otherwise the apply must not
-// start if held is not empty. A cancel always makes it wait, because only an existing job can be cancelled.
+// Hold returns the unread items that could stop an apply, which must not start while there is one. wait reports that one
+// may soon be read, so that the job should wait. It always should for a cancel, because only an existing job can be
+// cancelled.
 func (l List) Hold(a Apply, now time.Time) (held List, wait bool) {
 	held = l.Where(func(i Item) bool { return i.Holds(a) })
 	return held, slices.ContainsFunc(held, func(i Item) bool { return !i.Overdue(now) || i.Cancels() })
@@ -146,8 +148,9 @@ func (l List) Objections(pulls ...int) List {
 	return l.Where(func(i Item) bool { return i.Objects() && slices.Contains(pulls, i.Ref.Number) })
 }
 
-// EndedBy returns the holds that a `chant apply` on a pull request ends: those of that pull request, and those
-// of the applies that it asks for. It ends none that its author cannot have known of.
+// EndedBy returns the overdue items whose holds a `chant apply` on a pull request ends: the items of that pull request,
+// and those that hold the applies in asked. It leaves out items received after the command was written, which its author
+// cannot have known of.
 func (l List) EndedBy(pull int, asked []Apply, written, now time.Time) List {
 	return l.Where(func(i Item) bool {
 		concerns := pull != 0 && i.Ref.Number == pull || slices.ContainsFunc(asked, i.Holds)

@@ -32,7 +32,7 @@ type attribute struct {
 type catalogue struct {
 	byKey map[string]*change
 
-	// Reused for every entry.
+	// key and attributes are buffers that are reused for every entry.
 	key        []byte
 	attributes []attribute
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// family is the units that are compared with each other.
+// family identifies a set of members or resource instances that may be grouped with each other.
 type family struct {
 	resource    string
 	provisional bool
 }
 
-// draft is a group with the changes behind its lines.
+// draft is a Group under construction, with the normalised changes that its lines come from.
 type draft struct {
 	Group
 
@@ -145,7 +145,8 @@ func idOf(u *unit, changes []counted) string {
 	return sum.Short()
 }
 
-// baseline is the largest changing group of a family. The zero value is no baseline.
+// baseline is the largest group with changes in a family, with which the other groups are compared. The zero value means
+// that there is none.
 type baseline struct {
 	draft  *draft
 	counts map[*change]int

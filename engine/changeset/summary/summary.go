@@ -56,7 +56,8 @@ type Group struct {
 	NoChanges   bool     `json:"noChanges"`
 	Provisional bool     `json:"provisional,omitempty"`
 	Changes     []Change `json:"changes"`
-	// Extends is the largest changing group, if this group has all its changes and also Plus.
+	// Extends is the ID of the largest group with changes, if this group has all of that group's changes. Plus then lists
+	// the further ones.
 	Extends     string                 `json:"extends,omitempty"`
 	Plus        []Change               `json:"plus,omitempty"`
 	Destroys    []Resource             `json:"destroys"`
@@ -68,8 +69,8 @@ type Change struct {
 	Line   string           `json:"line"`
 	Action changeset.Action `json:"action"`
 	Count  int              `json:"count"`
-	// DiffersFrom is the largest changing group, if it takes the same action at this address with
-	// other values in the attributes DiffersIn.
+	// DiffersFrom is the ID of the largest group with changes, if that group takes the same action at this address with
+	// other values. DiffersIn names the attributes that differ.
 	DiffersFrom string   `json:"differsFrom,omitempty"`
 	DiffersIn   []string `json:"differsIn,omitempty"`
 }

@@ -7,7 +7,7 @@ import "strings"
 // Start begins a line of advice.
 const Start = "\nchant's advice: "
 
-// Quoted returns a tool's output with no line that begins like advice.
+// Quoted indents each line of a tool's output that begins like chant's advice, so that the tool cannot forge advice.
 func Quoted(output string) string {
 	return strings.ReplaceAll(output, Start, "\n "+Start[1:])
 }

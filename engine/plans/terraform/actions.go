@@ -19,7 +19,8 @@ type ActionEvidence struct {
 	Values  []ValueEvidence `json:"values,omitempty"`
 }
 
-// asCreation returns an invocation in the form of a change, whose attributes are its arguments.
+// asCreation converts an action invocation to the form of a resource change, whose new attributes are the action's
+// arguments.
 func asCreation(invocation digest.Value) digest.Value {
 	var change digest.Builder
 	change.Value("after", invocation.Get("config_values"))

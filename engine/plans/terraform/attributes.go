@@ -7,8 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// attributes are the top-level attributes a change writes.
-// Only a create, an update and a replace write any.
+// attributes returns the top-level attributes that a change writes. Only a create, an update and a replace write any.
 func attributes(action changeset.Action, change digest.Value) []changeset.Attribute {
 	written := []changeset.Attribute{}
 	if action != changeset.Create && action != changeset.Update && action != changeset.Replace {
@@ -79,7 +78,7 @@ func forcingKeys(paths digest.Value) map[string]bool {
 	return forcing
 }
 
-// marks are what a change says is sensitive, on either side.
+// marks are a change's before_sensitive and after_sensitive trees, which say what is sensitive in its old and new value.
 type marks struct{ before, after digest.Value }
 
 func marksOf(change digest.Value) marks {

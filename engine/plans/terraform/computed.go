@@ -29,8 +29,9 @@ func WithoutComputed(mask digest.Value, attribute string, v digest.Value) digest
 	return computed.AttributeWithout(v, mask.Get(attribute))
 }
 
-// AddComputed sets Computed for each update and replacement, and Stable for the latter. plan and volatile are as for [EvidenceOf], and
-// schemas is the output of `providers schema -json`. A type that it lacks has no computed values.
+// AddComputed sets [ResourceEvidence.Computed] for each update and replacement, and Stable for replacements. plan and
+// volatile are as for [EvidenceOf], and schemas is the output of `providers schema -json`. A resource type that schemas
+// lacks has no computed values.
 func (e *Evidence) AddComputed(plan, schemas digest.Value, volatile []string) {
 	e.addRecomputed(plan)
 	if schemas.IsNull() {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/internal/planjson"
 )
 
-// Exposure says which sides of a value may contain a secret that Terraform has not marked.
+// Exposure says whether the old value, or both the old and the new, may contain a secret that Terraform has not marked.
 type Exposure int
 
 // The exposures, from least to most.
@@ -105,7 +105,8 @@ func concealOutput(change digest.Value, exposure Exposure) digest.Value {
 	return replaced(change, "after_sensitive", digest.BoolOf(true))
 }
 
-// isExposed is false if there is no value to hide, or if the old value is the harmless new one.
+// isExposed reports whether an attribute has something to hide. It has not if it has no value, or if only its old value is
+// exposed and that equals the harmless new one.
 func isExposed(before, after digest.Value, exposure Exposure) bool {
 	if exposure == BothExposed {
 		return !before.IsNull() || !after.IsNull()
@@ -120,8 +121,8 @@ func markAttribute(change digest.Value, key string) digest.Value {
 	return replaced(change, "after_sensitive", replaced(change.Get("after_sensitive"), key, digest.BoolOf(true)))
 }
 
-// withoutOldParts replaces what an old value does not share with the new one. replaceable is false if that could
-// change whether the two differ, or would drop a number that the digest rounds.
+// withoutOldParts returns an old value with the parts hidden that it does not share with the new one. replaceable is false
+// if that could change whether the two differ, or would drop a number that the digest rounds.
 func withoutOldParts(before, after digest.Value) (_ digest.Value, replaceable bool) {
 	old := sharedParts(before, after)
 	rounded := planjson.Inexact(changeset.Inexact{}, "", true, before, digest.Value{})
@@ -150,7 +151,8 @@ func sharedParts(before, after digest.Value) digest.Value {
 	return digest.StringOf(HiddenText)
 }
 
-// withoutNestedForcing ends the paths that force a replacement at an attribute, because they can have its old keys.
+// withoutNestedForcing cuts each of a change's replace_paths that leads into the attribute key down to that attribute,
+// because the rest of the path can reveal keys of the hidden old value.
 func withoutNestedForcing(change digest.Value, key string) digest.Value {
 	paths := items(change.Get("replace_paths"))
 	if len(paths) == 0 {
@@ -164,7 +166,7 @@ func withoutNestedForcing(change digest.Value, key string) digest.Value {
 	return replaced(change, "replace_paths", digest.ArrayOf(paths...))
 }
 
-// AddDrift recomputes which changes undo drift from the plan before [Conceal], because hidden old values cannot show
+// AddDrift records which changes undo drift. plan must be from before [Conceal], because hidden old values cannot show
 // that.
 func (d *Details) AddDrift(plan digest.Value) {
 	for address, own := range resources(plan) {

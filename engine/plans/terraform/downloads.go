@@ -38,7 +38,8 @@ func (e *Evidence) Unpinned() (names []string) {
 
 var (
 	exactVersion = regexp.MustCompile(`(^|,)\s*=?\s*v?\d+\.\d+\.\d+\S*\s*(,|$)`)
-	// A tag can move too. Its content is compared anyway, so it needs no warning.
+	// exactSource accepts a version tag although tags can move. A module's content is compared anyway, so a tag needs no
+	// warning.
 	exactSource = regexp.MustCompile(`[?&](checksum=|(ref|version)=([0-9a-f]{7,64}|([^&]*[/_-])?v?\d+\.\d+\.\d+[^&]*)(&|$))`)
 )
 

@@ -73,7 +73,7 @@ func (c leafCounts) add(path string, v digest.Value, n int) {
 	}
 }
 
-// above reports whether there is a leaf at the path, or at one of its parents.
+// above reports whether c has a leaf at the path, or at one of the path's parents.
 func (c leafCounts) above(path string) bool {
 	for l := range c {
 		if strings.HasPrefix(path, l.path) {

@@ -20,15 +20,16 @@ type Evidence struct {
 	Actions []ActionEvidence `json:"actions,omitempty"`
 	// Overlay has a hash of each upstream output that the plan took from the upstream's plan, by component.output.
 	Overlay map[string]string `json:"overlay,omitempty"`
-	// Hashed is set for a root that reads a secret output. Key is the [Key.ID] of its hashes, and of the keyed ones in
-	// Inputs.
+	// Hashed has the hashes of hidden values, for a root that reads a secret output. Key is the [Key.ID] of the key for
+	// those hashes, and for the keyed ones in Inputs.
 	Hashed []HashedValue `json:"hashed,omitempty"`
 	Key    string        `json:"key,omitempty"`
 	Inputs []Input       `json:"inputs,omitempty"`
 	// AtGate is set if the plan has [Evidence.Uncomparable] inputs and was made to be applied, not as a preview. Only the
 	// approval of such a plan accepts those inputs.
 	AtGate bool `json:"atGate,omitempty"`
-	// Changed has the changed input files of all members. It is set only in one extra entry; see cover.Side.ChangedInputs.
+	// Changed has the changed input files of all members. It is set only in one extra Evidence that belongs to no member;
+	// see cover.Side.ChangedInputs.
 	Changed map[string][]string `json:"changed,omitempty"`
 }
 
@@ -43,7 +44,8 @@ type ResourceEvidence struct {
 	Values []ValueEvidence `json:"values,omitempty"`
 	// Computed marks, for an update or a replacement, the attributes that the provider sets and that do not identify the object.
 	Computed digest.Value `json:"computed,omitzero"`
-	// Stable is set with the Computed of a replacement if Object is a hash of the old values. It is that hash without the computed ones.
+	// Stable identifies a replaced object that has no usable ID: it is the hash of the old values without the computed
+	// ones. It is set only together with Computed.
 	Stable string `json:"stable,omitempty"`
 }
 
@@ -96,8 +98,8 @@ func (v *ValueEvidence) setPlanned(p plannedValue) {
 	}
 }
 
-// resourceEvidence returns the evidence for one change. own are Terraform's own marks, because an ID that only chant
-// hides can still be hashed.
+// resourceEvidence returns the evidence for one change. own are the sensitive marks that Terraform itself set, because an
+// ID that only chant hides can still be hashed.
 func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher) ResourceEvidence {
 	r := ResourceEvidence{Address: textOf(resource, "address"), Deposed: textOf(resource, "deposed")}
 	change := resource.Get("change")

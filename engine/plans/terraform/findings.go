@@ -53,10 +53,10 @@ func (o Objection) ByPolicy() bool {
 	return !o.Change && o.Rule != SameObjectRule && o.Rule != LostStateRule
 }
 
-// ID is the name of a member's objection in a waiver.
+// ID returns the ID by which a waiver names this objection to a member's plan.
 func (o Objection) ID(member string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", member, o.Rule, o.Message)))
 }
 
-// Equal reports whether two objections ask the same of the same people.
+// Equal reports whether two objections are the same, including who must resolve them.
 func (o Objection) Equal(other Objection) bool { return reflect.DeepEqual(o, other) }

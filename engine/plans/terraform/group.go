@@ -38,8 +38,8 @@ func GroupPlans(plan digest.Value, ids []string) ([]digest.Value, error) {
 	return plans, nil
 }
 
-// groupList is a list of a plan whose items have an address, in the item or in
-// the object under a key of it.
+// groupList names a list in the plan JSON whose items have addresses. under is the key of the nested object that has the
+// address, or "" if the item itself has it.
 type groupList struct{ list, under string }
 
 var groupLists = [...]groupList{
@@ -147,7 +147,7 @@ func ownProviders(providers digest.Value, id string) digest.Value {
 	return digest.ObjectOf(own)
 }
 
-// replaced is an object with one field replaced, or taken out for an absent one.
+// replaced returns an object with one field set to v, or removed if v is absent.
 func replaced(object digest.Value, key string, v digest.Value) digest.Value {
 	var b digest.Builder
 	for i, k := range object.Keys() {

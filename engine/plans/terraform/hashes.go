@@ -41,7 +41,7 @@ type HashedValue struct {
 	After  string `json:"after,omitempty"`
 	// Unknown says that the whole new value is known only after the apply.
 	Unknown bool `json:"unknown,omitempty"`
-	// HidesBefore and HidesAfter say that the plan shows a side only in part, or not at all.
+	// HidesBefore and HidesAfter say that the plan shows the old or the new value only in part, or not at all.
 	HidesBefore bool `json:"hidesBefore,omitempty"`
 	HidesAfter  bool `json:"hidesAfter,omitempty"`
 }
@@ -55,8 +55,8 @@ type Input struct {
 	// Name is that of the output, or the address of the change.
 	Name   string `json:"name"`
 	Hidden bool   `json:"hidden,omitempty"`
-	// Hash starts with [HashPrefix] for a value that cannot be secret. Any other is keyed, or is empty if there is
-	// no key or the plan has no value.
+	// Hash is a plain hash that starts with [HashPrefix] if the value cannot be secret. Otherwise it is a keyed hash, or
+	// empty if there is no key or the plan has no value.
 	Hash string `json:"hash,omitempty"`
 	// Unread says that chant could not get the value, as when Terraform reads a remote state only during the apply.
 	Unread bool `json:"unread,omitempty"`
@@ -77,7 +77,7 @@ func (in Input) Describe() string {
 	return "`" + in.Name + "` reaches " + in.UsedBy
 }
 
-// IsKeyed reports whether the input has a hash that only its key can make.
+// IsKeyed reports whether the input's hash was made with a secret [Key].
 func (in Input) IsKeyed() bool { return in.Hash != "" && !strings.HasPrefix(in.Hash, HashPrefix) }
 
 // Uncomparable returns the inputs that the plan uses, and that have no hash. e may be nil.

@@ -39,7 +39,7 @@ func inexactChange(place changeset.Inexact, resource digest.Value) []changeset.I
 	for _, key := range unionKeys(before, after) {
 		list = append(list, planjson.Inexact(place, key, marks.hide(key), before.Get(key), after.Get(key))...)
 	}
-	// "$" keeps these apart from attributes, whose names are identifiers.
+	// The "$" keeps these paths apart from those of attributes, whose names are identifiers.
 	list = append(list, planjson.Inexact(place, "$index", false, digest.Value{}, resource.Get("index"))...)
 	for _, key := range []string{"importing", "replace_paths", "after_unknown"} {
 		list = append(list, planjson.Inexact(place, "$"+key, false, digest.Value{}, change.Get(key))...)

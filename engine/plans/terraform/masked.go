@@ -56,7 +56,8 @@ func maskedValue(change digest.Value, key string) MaskedValue {
 	return v
 }
 
-// unknownParts removes what is below a placeholder, such as the keys of a sensitive map.
+// unknownParts returns the tree of unknown marks for a masked value. It omits everything below a placeholder, such as the
+// keys of a sensitive map.
 func unknownParts(masked, unknown digest.Value) digest.Value {
 	if !hasTrue(unknown) || masked.Len() == 0 {
 		return digest.BoolOf(hasTrue(unknown))
@@ -85,14 +86,15 @@ func mapItems(v digest.Value, item func(i int, key string) digest.Value) digest.
 	return digest.ObjectOf(fields)
 }
 
-// masker replaces the sensitive parts of one attribute with numbered placeholders. With hashes, a reader could guess
-// them.
+// masker replaces the sensitive parts of one attribute with numbered placeholders. It uses numbers because a reader could
+// test guesses against hashes.
 type masker struct {
 	numbers map[string]int
 	secrets secretTexts
 }
 
-// mask hides what either side marks. It also hides copies, because an element can move as it becomes sensitive.
+// mask returns v with a placeholder for each part that is marked sensitive in the old or the new value. It also hides
+// copies of those parts, because an element can move as it becomes sensitive.
 func (k masker) mask(v digest.Value, m marks) digest.Value {
 	switch {
 	case v.IsNull():
@@ -113,7 +115,8 @@ func (m marks) field(key string) marks { return marks{m.before.Get(key), m.after
 
 func (m marks) element(i int) marks { return marks{m.before.At(i), m.after.At(i)} }
 
-// hideWhole reports whether a value of some kind is marked, or has marks inside it that do not fit its shape.
+// hideWhole reports whether a value of the given kind must be hidden as a whole: it is marked sensitive, or has marks
+// inside it that do not fit its shape.
 func (m marks) hideWhole(kind digest.Kind) bool {
 	whole := func(mark digest.Value) bool { return (mark.Len() == 0 || mark.Kind() != kind) && hides(mark) }
 	return whole(m.before) || whole(m.after)

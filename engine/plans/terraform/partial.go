@@ -26,7 +26,7 @@ func partialValues(plan digest.Value, outputs []OutputChange) []PartialValue {
 		if err != nil || !hasTrue(change.Get("after_unknown")) {
 			continue
 		}
-		// The document's own attributes decide what is sensitive.
+		// Use the attributes as the change set has them, so that a value is sensitive here whenever it is there.
 		for _, a := range attributes(action, change) {
 			if a.Unknown && !a.Sensitive {
 				add(textOf(resource, "address"), a.Path, change.Get("after").Get(a.Path), change.Get("after_unknown").Get(a.Path))

@@ -140,14 +140,14 @@ func (r Refresh) Suffices(plan digest.Value) bool {
 	return true
 }
 
-// overwrites reports whether a change shows the old value of one of some attributes.
+// overwrites reports whether a change depends on the old value of one of the stale attributes.
 func overwrites(change digest.Value, stale []string) bool {
 	action, _, _ := actionOf(change.Get("actions")) // Part reports an unknown action
 	if len(stale) == 0 || action == changeset.NoOp {
 		return false
 	}
 	isStale := func(a changeset.Attribute) bool { return slices.Contains(stale, a.Path) }
-	// Without an ID, all old values identify the object.
+	// An update of an object without an ID depends on all old values, because they identify the object.
 	return action != changeset.Update || !hasUsableID(change.Get("before"), marksOf(change)) || slices.ContainsFunc(attributes(action, change), isStale)
 }
 

@@ -23,14 +23,15 @@ type Stored struct {
 	// Objects and Imports map the identities of real objects to their addresses. An identity may be secret.
 	Objects map[string]string `json:"-"`
 	Imports map[string]string `json:"-"`
-	// Destroys has those of Objects that the plan deletes or replaces, by the hashes of their identities.
+	// Destroys has the entries of Objects that the plan deletes or replaces, keyed by the hashes of their identities.
 	Destroys map[string]string `json:"destroys,omitempty"`
 	// DeletedTypes are the types of the real objects that the plan deletes and does not replace, sorted.
 	DeletedTypes []string `json:"deletedTypes,omitempty"`
-	// Created is engine.Outcome.Created, once the plan has applied.
+	// Created has, by address, the [ObjectHash] of each object that the apply created. It is set once the plan has
+	// applied.
 	Created map[string]string `json:"created,omitempty"`
 
-	// Workspaces are those of the backend, if they were asked for.
+	// Workspaces are the Terraform workspaces of the root's backend, if the caller asked for them.
 	Workspaces []string `json:"-"`
 
 	// creates and deletes are the plan's resource changes that Twin compares.
@@ -77,7 +78,7 @@ func isDelete(action digest.Value) bool {
 	return text == "delete"
 }
 
-// SetDestroys sets Destroys from a map in the form of Objects.
+// SetDestroys sets Destroys from a map of object identities to addresses, by hashing the identities.
 func (s *Stored) SetDestroys(objects map[string]string) {
 	if len(objects) == 0 {
 		return

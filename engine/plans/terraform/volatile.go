@@ -93,7 +93,7 @@ func (m volatileMatcher) without(address string, values digest.Value) digest.Val
 	return v.after
 }
 
-// spellings are an address with and without its instance keys.
+// spellings returns an address with and without its instance keys.
 func spellings(address string) []string {
 	return slices.Compact([]string{address, instanceKeys.ReplaceAllString(address, "")})
 }

@@ -23,7 +23,7 @@ func identifies(name string) bool {
 	return identifying.MatchString(strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2")))
 }
 
-// MaskOf marks those of some top-level attributes that do not identify their object.
+// MaskOf returns a mask of the named top-level attributes, except those that identify their object.
 func MaskOf(names []string) digest.Value {
 	mask := map[string]digest.Value{}
 	for _, name := range names {
@@ -34,7 +34,7 @@ func MaskOf(names []string) digest.Value {
 	return objectOrAbsent(mask)
 }
 
-// Mask reads a block of `providers schema -json`. The result is absent if the block has no such values.
+// Mask returns the mask of the computed values in a block of `providers schema -json`, or an absent value if it has none.
 func Mask(block digest.Value) digest.Value {
 	mask := map[string]digest.Value{}
 	nest := func(name string, nested, inside digest.Value) {
@@ -74,7 +74,7 @@ func Without(object, mask digest.Value) digest.Value {
 	return digest.ObjectOf(fields)
 }
 
-// AttributeWithout is Without for one attribute and its entry in the mask.
+// AttributeWithout returns an attribute's value without its computed parts. entry is that attribute's entry in the mask.
 func AttributeWithout(v, entry digest.Value) digest.Value {
 	if isTrue(entry) {
 		return identity(v)

@@ -42,7 +42,7 @@ func (o Object) Path(key string) string {
 	return strings.Trim(o.at+"."+key, ".")
 }
 
-// Failf reports a field.
+// Failf records an error about a field, unless the plan already has one.
 func (o Object) Failf(key, format string, args ...any) {
 	if *o.err == nil {
 		*o.err = fmt.Errorf("%s %s", o.Path(key), fmt.Sprintf(format, args...))
@@ -110,8 +110,8 @@ func (o Object) Objects(key string) []Object {
 	return objects
 }
 
-// Expect reports a missing field by which the format is recognised. Without that check, another
-// tool's JSON would be read as a plan without changes.
+// Expect records an error if a field by which the format is recognised is missing. Without that check, another tool's JSON
+// would be read as a plan without changes.
 func (o Object) Expect(key, format string) {
 	if o.Get(key).IsNull() {
 		o.Failf(key, "is missing, so this is not %s", format)

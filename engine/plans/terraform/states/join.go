@@ -49,7 +49,8 @@ func Join(members []Member) (digest.Value, error) {
 	return digest.ObjectOf(joined), err
 }
 
-// results sorts check results, so that the joined state has the same lineage however its parts were pulled.
+// results returns check results as a sorted list, or null if there are none. Sorting gives the joined state the same
+// lineage in whatever order Terraform printed them.
 func results(checks []digest.Value) digest.Value {
 	if len(checks) == 0 {
 		return digest.NullValue()
@@ -72,7 +73,7 @@ func lineageOf(joined map[string]digest.Value, members []Member) (string, error)
 	return hex[:8] + "-" + hex[8:12] + "-" + hex[12:16] + "-" + hex[16:20] + "-" + hex[20:32], nil
 }
 
-// under puts a member's addresses below its module.
+// under returns the rewriting that moves a member's addresses into its module of the generated root.
 func (m Member) under() rewriting {
 	return rewriting{
 		address: func(address string) (string, bool, error) { return m.module() + "." + address, true, nil },

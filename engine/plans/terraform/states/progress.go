@@ -37,7 +37,7 @@ func objects(state digest.Value) map[string]digest.Value {
 // OutputAddress names an output among addresses.
 func OutputAddress(name string) string { return "output." + name }
 
-// Of is the fate of the instance, or the output, at an address.
+// Of returns what became of the resource instance, or the output, at an address.
 func (p Progress) Of(address string) Fate {
 	was, is := p.before[address], p.after[address]
 	switch {

@@ -131,7 +131,7 @@ func ContentHash(state digest.Value) string {
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(content(state).String())))
 }
 
-// Advance returns a state from Split with the given lineage, and with more added to its serial.
+// Advance returns a state from Split with its lineage replaced, and its serial increased by more.
 func Advance(part, lineage digest.Value, more int64) digest.Value {
 	serial, _ := Serial(part) // Split has set it
 	return with(part, map[string]digest.Value{"lineage": lineage, "serial": digest.IntOf(serial + more)})

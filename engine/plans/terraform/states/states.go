@@ -31,7 +31,7 @@ type Member struct {
 
 const version = 4
 
-// lineage returns that of the member's state, or the one for its first state.
+// lineage returns the lineage of the member's state or, if it has no state yet, m.Lineage.
 func (m Member) lineage() string {
 	if text, ok := m.State.Get("lineage").Text(); ok && text != "" {
 		return text
@@ -103,7 +103,7 @@ func Serial(state digest.Value) (int64, error) {
 	return n, nil
 }
 
-// with is an object with some fields replaced; absent ones are taken out.
+// with returns an object with some fields replaced. A field whose new value is absent is removed.
 func with(object digest.Value, fields map[string]digest.Value) digest.Value {
 	all := make(map[string]digest.Value, object.Len())
 	for i, key := range object.Keys() {
@@ -113,8 +113,7 @@ func with(object digest.Value, fields map[string]digest.Value) digest.Value {
 	return digest.ObjectOf(all)
 }
 
-// list is an array's items with f applied, those left out for which keep is
-// false. Null and absent are an empty list.
+// list applies f to each item of an array, and returns the results that f keeps. Null and absent count as an empty array.
 func list(array digest.Value, what string, f func(item digest.Value) (mapped digest.Value, keep bool, err error)) ([]digest.Value, error) {
 	if !array.IsNull() && array.Kind() != digest.Array {
 		return nil, fmt.Errorf("%s is of type %s, want a list", what, array.Kind())
@@ -132,7 +131,7 @@ func list(array digest.Value, what string, f func(item digest.Value) (mapped dig
 	return items, nil
 }
 
-// rewriting is how the fields of a resource or a check change.
+// rewriting has the functions that change the addresses in a state's resources and check results, to join or split states.
 type rewriting struct {
 	// address maps an absolute address; keep is false for one of another member.
 	address func(string) (mapped string, keep bool, err error)
