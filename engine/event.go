@@ -77,7 +77,7 @@ type ChecksChanged struct {
 	// Pipeline says that a GitLab pipeline has changed. It may be a pull request's new head pipeline.
 	Pipeline bool `json:",omitempty"`
 	Number   int  `json:",omitempty"` // its pull request, 0 if the delivery names none
-	// Rerun is set if someone asked to run the check again, and it may be chant's.
+	// Rerun is set if someone asked to run a check again that may be one of chant's.
 	Rerun Rerun `json:",omitzero"`
 }
 

@@ -90,9 +90,10 @@ type Target struct {
 	RemoteUnit *RemoteUnit `json:"-"`
 	// Stack is the directory, in the checkout, of the Terragrunt stack that generates the root.
 	Stack string `json:"-"`
-	// CheckoutName is set if the root's code reads the name of its checkout. Worktree then ends with it.
+	// CheckoutName is the name that the checkout's directory must have, if the root's code reads that name. Worktree then
+	// ends with it.
 	CheckoutName string `json:"-"`
-	// Git is set if the root's code runs git. There must be no Base then.
+	// Git is what git commands must report, if the root's code runs git. Base must then be empty.
 	Git *Git `json:"-"`
 	// Pinned is set if a Terragrunt unit takes its module from an earlier commit of the repository.
 	Pinned *Pinned `json:"-"`

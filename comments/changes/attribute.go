@@ -20,7 +20,7 @@ const (
 	Hidden  Op = '!'
 )
 
-// Line is one line of a difference, without its mark.
+// Line is one line of a diff. Text does not include the +, - or other mark, which is in Op.
 type Line struct {
 	Op   Op
 	Text string

@@ -54,7 +54,8 @@ func sameItems(a, b *node) bool {
 	return a.kind == b.kind && slices.Equal(a.keys, b.keys) && slices.Equal(hashes(a.items), hashes(b.items))
 }
 
-// subtleChange describes a change that is hard to see in its lines.
+// subtleChange describes a change that is hard to see in a diff, such as one of whitespace or order only. It returns ""
+// for any other.
 func subtleChange(before, after *node) string {
 	const whitespace = "only whitespace changes"
 	was, is := strings.Fields(before.source), strings.Fields(after.source)

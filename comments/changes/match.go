@@ -176,7 +176,8 @@ func sharing(features map[feature]bool, holders map[feature][]int) []int {
 	return slices.Compact(found)
 }
 
-// similarity is zero if b is not a version of a: they have different names, or no names and little in common.
+// similarity scores how likely list item b is a changed version of a, given their features. It is zero if they have
+// different names, or no names and little in common.
 func similarity(a, b *node, ofA, ofB map[feature]bool) int {
 	if !canPair(a, b) {
 		return 0

@@ -52,7 +52,7 @@ type printer struct {
 	omittedLines, omittedValues int
 }
 
-// line adds a line that shows the given number of values.
+// line prints a line, or only counts it once the limit is reached. values is the number of values that the line shows.
 func (p *printer) line(op Op, at place, text string, values int) {
 	if len(p.lines) < p.limit {
 		p.lines = append(p.lines, Line{op, strings.Repeat("  ", at.depth) + labelled(at.label, text) + at.remark})

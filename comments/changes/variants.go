@@ -20,7 +20,7 @@ type version struct {
 	items []item
 }
 
-// variant is the lines that some environments have for an attribute, or for a part of one.
+// variant has the diff lines of an attribute, or of a part of one, with the environments that have exactly those lines.
 type variant struct {
 	envs  []string
 	lines []Line

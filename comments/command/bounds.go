@@ -2,8 +2,7 @@ package command
 
 import "strings"
 
-// Bounds on what the Markdown parser is given: nesting and delimiters make it
-// slow long before people get there.
+// Limits on a body for the Markdown parser, which deep nesting and many delimiters make slow.
 const (
 	maxNesting    = 64
 	maxBrackets   = 4096 // each of "[" and "<"
@@ -44,8 +43,8 @@ func nesting(l string) int {
 	}
 }
 
-// tooLarge answers a body that is not parsed at all: nothing in it runs, and the
-// first line that looks like a command gets the reason.
+// tooLarge returns the result for a body that is too large to parse. It has no commands, and reports the first line that
+// looks like one.
 func tooLarge(body string, a address) Parsed {
 	var p Parsed
 	number := 0

@@ -12,7 +12,7 @@ import (
 // After is the pull request's plan for the environment that applies first.
 type After struct {
 	Env string
-	// Document is nil if that plan is not at hand.
+	// Document is the plan for that environment, or nil if it is not available.
 	Document *changeset.Document
 }
 

@@ -90,7 +90,7 @@ func approveBlock(in Input) string {
 	return b.String()
 }
 
-// optionalApproval offers the line of a pull request's empty plan, or returns "".
+// optionalApproval returns a folded block with the approve line of a pull request's empty plan, or "".
 func (in Input) optionalApproval() string {
 	if !in.hasOptionalApproval() || in.listsLine() {
 		return ""
@@ -172,7 +172,7 @@ func (in Input) toApprove(what string, o Offer) string {
 	return warning + comment + rules
 }
 
-// whoMay says whose approval a line needs.
+// whoMay says whose approval counts for an approve line.
 func (in Input) whoMay(line report.Line) string {
 	switch {
 	case in.hasQuorumAt(line.Gate) && in.listsLine():

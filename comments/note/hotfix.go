@@ -50,7 +50,8 @@ func isHotfix(r report.Report, gate string) bool {
 	return r.Green != nil && slices.ContainsFunc(r.Green.Hotfixes, func(h report.Hotfix) bool { return h.Gate == gate })
 }
 
-// hotfixLine offers one hotfix, after the changes of other merges in it.
+// hotfixLine returns the text that offers one hotfix's approve line. It starts with others, which shows the changes of
+// other merges in that plan.
 func (in Input) hotfixLine(h report.Hotfix, o Offer, others string) string {
 	text := others + in.alsoApproved(o.line)
 	line := o.Comment()

@@ -48,7 +48,8 @@ type namedKind struct {
 // what runs code.
 type nameSet []namedKind
 
-// maxForcing limits the paths of one replacement, so that they leave room for the names of the others.
+// maxForcing limits how many attribute paths are listed as forcing one replacement, so that they leave room for the other
+// changes.
 const maxForcing = 50
 
 func namesOf(r report.Report) nameSet { return slices.Concat(lossNames(r), codeNames(r), riskNames(r)) }

@@ -83,7 +83,8 @@ func (p Pull) merged(of func(Place) []nameSet) (all nameSet) {
 	return nonEmpty(all...)
 }
 
-// lossRank sorts destructive changes first, and those still to come before those that have happened.
+// lossRank returns a sort key for the verb of a change: destructive changes come first, and planned ones before those that
+// have happened.
 func lossRank(verb string) int {
 	losses := []string{"destroy", "replace", "forget", "destroyed", "replaced", "forgot"}
 	if i := slices.Index(losses, verb); i >= 0 {

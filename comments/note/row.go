@@ -46,7 +46,7 @@ func (p Phase) NeedsPerson() bool { return p == PhaseFailed || p == PhaseApprova
 // Row is one environment in the table of a pull request's note. It is stored, for pages and for the note's later versions.
 type Row struct {
 	Phase Phase `json:"phase"`
-	// State is Markdown.
+	// State describes the pull request's state in this environment, in Markdown.
 	State   string `json:"state"`
 	Changes Counts `json:"changes,omitzero"`
 	URL     string `json:"url,omitempty"`

@@ -273,8 +273,7 @@ func oneLineOf(s string) string { return strings.Join(strings.Fields(visible(red
 // Description turns any text into the description of a status: one safe line of at most MaxDescription code points.
 func Description(s string) string { return cut(s) }
 
-// cut makes a description one line of at most MaxDescription code points, never
-// ending inside one.
+// cut turns a description into one line of at most MaxDescription code points, and ends a shortened one with "...".
 func cut(s string) string {
 	s = oneLineOf(s)
 	if utf8.RuneCountInString(s) <= MaxDescription {

@@ -90,7 +90,7 @@ type Pull struct {
 type Place struct {
 	// Stops is the place's [StopPrefix], and Lease is the key of its lease.
 	Stops, Lease string
-	// Outcome is "" until nothing more will happen here.
+	// Outcome says how the merge ended in this place. It is "" while more can still happen.
 	Outcome Ending
 	// Applied are the roots that have applied.
 	Applied []string

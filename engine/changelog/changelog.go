@@ -47,11 +47,12 @@ type Line struct {
 type Row struct {
 	record.ResourceChange
 
-	// Root is the name in the run, and RootNow the one after later renames.
+	// Root is the root's name at the time of the run, and RootNow its name after later renames.
 	Root, RootNow string
 }
 
-// Lines returns an environment's changes, newest first. A change of several pull requests is in the line of each.
+// Lines returns an environment's changelog, newest first. A change that several pull requests caused appears in the [Line]
+// of each.
 func Lines(env Env) (lines []Line) {
 	x := indexOf(env)
 	for i, run := range env.Runs {

@@ -79,8 +79,8 @@ type Group struct {
 
 // Composition is how a run is planned.
 type Composition struct {
-	// Waves are those of the selection, with each group in one wave: the first after everything that its members depend on
-	// outside it.
+	// Waves are the selection's waves, rearranged so that each group is in one wave: the first after all of its outside
+	// dependencies.
 	Waves     [][]string
 	Groups    []Group // by wave, then ID
 	Fallbacks []report.Fallback

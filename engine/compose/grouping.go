@@ -101,7 +101,8 @@ func (g *grouping) link(i int, c *project.Component) error {
 	return nil
 }
 
-// groupKind returns the kind of a component's step, if it has only one, counting gates, and may join a group.
+// groupKind returns the kind of a component's only step, or "" if the component cannot join a group, as when it has
+// several steps or a gate.
 func (g *grouping) groupKind(c *project.Component, kinds []string) string {
 	_, refused := g.in.Refused[c.Name]
 	if len(kinds) != 1 || refused || g.in.Live[c.Name] || slices.Contains(g.in.Canary, c.Name) || !g.in.Kinds[kinds[0]].Groups {

@@ -66,8 +66,8 @@ func (g *grouping) delay(part []int) {
 	}
 }
 
-// parts returns, for each component, the number of its strongly connected part when each cluster is taken as one node.
-// It is alone if that part is a single node.
+// parts returns, for each component, the number of its strongly connected part when each cluster is taken as one node. The
+// number is the constant alone if that part is a single node.
 func (g *grouping) parts() []int {
 	t := tarjan{g: g, members: make([][]int, len(g.components)), index: make([]int, len(g.components)), low: make([]int, len(g.components)), part: make([]int, len(g.components))}
 	for i := range g.components {

@@ -135,7 +135,8 @@ func otherHiddenObject(then, now change) string {
 	return otherHidden("the identity of the object", then.hashed[objectPath], now.hashed[objectPath])
 }
 
-// otherHiddenRegion compares the region of an existing object, if one of the entries does not show it.
+// otherHiddenRegion returns why an existing object's region is not known to be the approved one, if either plan hides it.
+// Otherwise it returns "".
 func otherHiddenRegion(then, now change) string {
 	approved := then.hashed[regionPath]
 	fresh := now.hashed[regionPath]

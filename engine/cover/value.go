@@ -134,7 +134,8 @@ func mayBeSet(list value) bool {
 	return slices.IsSorted(texts)
 }
 
-// matchAll reports whether each approved element covers a fresh one of its own, by augmenting paths.
+// matchAll reports whether each approved element can be paired with a different fresh element that it covers. It finds a
+// bipartite matching by augmenting paths.
 func matchAll(approved, fresh []value) bool {
 	owner := map[int]int{}
 	var assign func(i int, tried []bool) bool

@@ -193,7 +193,7 @@ func Waiting(lines []Record, now time.Time) []Record {
 	return out
 }
 
-// voids reports whether the line cancels the earlier approvals of a gate in env. A line that names no environment
+// voids reports whether the record cancels the earlier approvals of a gate in env. A record that names no environment
 // cancels them in every one.
 func (r Record) voids(op, gate, env string) bool {
 	if r.IsResolution() || r.Op != op || r.Gate != gate {
@@ -202,7 +202,7 @@ func (r Record) voids(op, gate, env string) bool {
 	return r.Environment == "" || r.Environment == env
 }
 
-// revokes reports whether the line is a revocation of a gate's approvals in env.
+// revokes reports whether the record is a revocation of a gate's approvals in env.
 func (r Record) revokes(op, gate, env string) bool {
 	return r.RevokedBy != "" && r.voids(op, gate, env)
 }

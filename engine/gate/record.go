@@ -256,8 +256,8 @@ func (p *fieldReader) number(name string) int64 {
 	return n
 }
 
-// kind returns "" only for a missing or empty field. A value that is not a string becomes an unknown kind, so that the
-// line is not read as an approval.
+// kind returns a record's "kind" field, or "" if it is missing. A value that is not a string becomes an unknown kind, so
+// that the record is not read as an approval.
 func (p *fieldReader) kind() string {
 	v := p.v.Get("kind")
 	if s, ok := v.Text(); ok || v.IsAbsent() {

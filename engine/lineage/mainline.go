@@ -19,7 +19,7 @@ const (
 	MarkApplied
 	// MarkDeployed is a commit whose code a root may have now.
 	MarkDeployed
-	// MarkEnd is the commit that the caller wants the line to reach.
+	// MarkEnd is the commit that the caller wants the mainline to reach.
 	MarkEnd
 )
 

@@ -41,7 +41,8 @@ func orderOf(envs []Env) EnvOrder {
 	return order
 }
 
-// Earlier returns the environments that apply each change before one does. Each comes before those that it waits for.
+// Earlier returns the environments that must apply each change before env does, directly or not. Each is listed before
+// those that it waits for.
 func (o EnvOrder) Earlier(env string) (names []string) {
 	seen := map[string]bool{env: true}
 	var visit func(string)

@@ -55,7 +55,7 @@ type Check struct {
 	WarnOnly bool `json:"warnOnly,omitempty"`
 	// Content lists the git hashes of Paths, so that editing one of those files counts as changing the policy.
 	Content string `json:"content,omitempty"`
-	// Commit is the commit that those files are read from. Users set neither field.
+	// Commit is the commit that the policy's files are read from. chant sets it and Content; users set neither.
 	Commit   string   `json:"-"`
 	Conftest Conftest `json:"-"`
 }

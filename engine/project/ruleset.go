@@ -16,7 +16,8 @@ type RuleSet struct {
 	Rules  []Rule
 	// Env is nil if the commit does not declare the environment.
 	Env *Env
-	// Declaration is nil if the commit has no valid one. EnvName may be its default environment.
+	// Declaration is nil if the commit has no valid declaration. EnvName names the environment, which may be the
+	// undeclared default one.
 	Declaration *Declaration
 	EnvName     string
 	// Members says where each root and command is. It is needed only if ByRoot is true for one of the compared sets.

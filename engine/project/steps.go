@@ -6,8 +6,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// MemberOf names the change-set member that a step plans: its root, else its literal stack,
-// else the component. A command adds a suffix to that.
+// MemberOf returns the name under which a step appears in a plan: its root, or else its stack if that is a literal, or
+// else its component. A command step's name has a suffix.
 func (c *Component) MemberOf(s Step) string {
 	if s.IsCommand() {
 		return c.commandMember(s)

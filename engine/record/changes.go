@@ -14,7 +14,7 @@ type Changes struct {
 	Env       string `json:"env"`
 	Commit    string `json:"commit"`
 	Timestamp string `json:"timestamp"` // of the start
-	// Cause is empty for the apply of merges.
+	// Cause says why the run was made, such as for a drift correction. It is empty for the apply of merges.
 	Cause string        `json:"cause,omitempty"`
 	Roots []RootChanges `json:"roots,omitempty"`
 	// Ended reports that the run is over. It is false in all records of earlier releases.

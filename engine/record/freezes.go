@@ -7,7 +7,7 @@ import (
 
 // FreezeAct is a person's freeze or unfreeze.
 type FreezeAct struct {
-	// Members is empty for the whole environment.
+	// Members are the members to freeze or unfreeze. It is empty for the whole environment.
 	Members []string `json:"members,omitempty"`
 	Ends    bool     `json:"ends,omitempty"`
 	By      string   `json:"by"`

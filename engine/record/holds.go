@@ -71,7 +71,8 @@ func (c Cause) Lost() bool { return c == Unreachable || c == Interrupted }
 // Hold keeps some members from applying until it is released. A [Stop] only reports why an apply did not finish one.
 type Hold struct {
 	Cause Cause `json:"cause"`
-	// Members is empty for a freeze of the whole environment, which leaves out Except.
+	// Members are the members that are held. It is empty for a freeze of the whole environment, which holds all except
+	// those in Except.
 	Members []string `json:"members,omitempty"`
 	Except  []string `json:"except,omitempty"`
 	By      string   `json:"by,omitempty"`

@@ -110,7 +110,8 @@ type Reliance struct {
 	Op     string        `json:"op"`
 	Gate   string        `json:"gate"`
 	Digest digest.Digest `json:"digest"`
-	// Approver is set if only this person's approval there is needed, together with those of other reliances.
+	// Approver is set if the merge needs only this person's approval at that gate, which adds up to a quorum with those of
+	// other reliances.
 	Approver string `json:"approver,omitempty"`
 }
 

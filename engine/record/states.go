@@ -32,7 +32,7 @@ type StepRuns struct {
 
 // LeftState is a state that stays in its environment although no root has it.
 type LeftState struct {
-	// Root is the name that it had at Commit, and Envs are its environments there.
+	// Root is the name of the state's root at Commit, and Envs are the environments that the root had then.
 	Root   string   `json:"root"`
 	Commit string   `json:"commit"`
 	Envs   []string `json:"envs,omitempty"`

@@ -53,8 +53,8 @@ func (s Span) IdleUnderNewNames(pending map[string]string) map[string]record.Idl
 	return idle
 }
 
-// Adoptable returns the merges that some root has yet to run: the idle ones, and then the unapplied ones, oldest
-// first. Each is unreviewed if it is so for any root.
+// Adoptable returns the merges that some root has yet to run: the idle ones, and then the unapplied ones, oldest first. A
+// merge is marked unreviewed if it lacks an approval for any root.
 func (s Span) Adoptable() (all []record.IdleMerge) {
 	add := func(m record.IdleMerge) {
 		m.Adopted = true

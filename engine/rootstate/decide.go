@@ -23,7 +23,8 @@ func (s Stops) Waits() Stops {
 	return waits
 }
 
-// Decide returns the roots that may not start. covered has their verdicts, including those of open gates.
+// Decide returns the roots that may not start, each with its reason. covered has each root's verdict, including the
+// verdicts that open gates give.
 func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
 	verdicts := map[string]cover.Verdict{}
 	stops := Stops{}

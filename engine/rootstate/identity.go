@@ -13,7 +13,7 @@ type Identity struct {
 	Name, Component string
 	// State is a hash of its state's location. It is "" for a member without a state, such as a command.
 	State string
-	// Kind is set for a member without a state, unless it has been removed.
+	// Kind is the step kind of a member without a state. It is "" for other members, and for one that has been removed.
 	Kind string
 }
 
@@ -61,8 +61,8 @@ func withCommands(exempt []string, roots []Identity) []string {
 	return exempt
 }
 
-// followSteps keeps a renamed step without a state frozen. Nothing identifies such a step, so when a frozen one
-// disappears, every new step of its kind is frozen.
+// followSteps keeps a step that has no state frozen when it is renamed. Nothing identifies such a step, so when a frozen
+// one disappears, every new step of its kind is frozen.
 func followSteps(hold record.Hold, roots []Identity) record.Hold {
 	before := hold.Steps
 	now := map[string]string{}

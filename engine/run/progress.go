@@ -18,7 +18,8 @@ type Progress struct {
 	Unread bool              `json:"unread,omitempty"`
 }
 
-// Operations are those that have started on one resource. Terraform replaces it with a create and a delete.
+// Operations has the operations that have started on one resource, by action. A replacement has two: a create and a
+// delete.
 type Operations map[changeset.Action]Operation
 
 // Whole is the action of an operation that is the entire planned change.

@@ -2,7 +2,7 @@ package snippet
 
 import "cmp"
 
-// Env is an item of x-bot.envs. If the file has one of that name, the fields belong in it.
+// Env returns an item of x-bot.envs. If the file already has an environment of that name, the user adds the fields to it.
 func Env(name string, fields ...Field) Value {
 	return Object(append([]Field{Set("name", Text(name))}, fields...)...)
 }

@@ -21,7 +21,7 @@ type Past struct {
 	// Approved has the entries of the merge's approved plan, if they were read. The records of runs have no values.
 	Approved map[Part]changeset.Entry
 	Merge    record.Merge
-	// Later are the merges after it. Runs are the applies of its commit and of theirs, oldest first.
+	// Later are the merges after Merge. Runs are the applies of its commit and of theirs, oldest first.
 	Later []record.Merge
 	Runs  []record.Changes
 }

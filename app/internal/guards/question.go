@@ -23,7 +23,7 @@ type Question struct {
 	Approvers   *repository.Approvers
 	Timeout     time.Duration
 	Description string
-	// Plan is nil if the digest alone decides.
+	// Plan is the plan at the gate. It is nil if the digest alone decides.
 	Plan *gate.Plan
 	// Attempted reports that an apply of this commit has started before, and did not finish.
 	Attempted bool

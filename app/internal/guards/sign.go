@@ -75,7 +75,7 @@ func (k SSHKeygen) agentKey(ctx context.Context, listed []string) string {
 	return ""
 }
 
-// fingerprint returns "" if text is not a public key.
+// fingerprint returns the SHA-256 fingerprint of an SSH public key, or "" if text is not one.
 func fingerprint(text []byte) string {
 	key, _, _, _, err := ssh.ParseAuthorizedKey(text) //nolint:dogsled // only the key matters
 	if err != nil {
@@ -91,7 +91,7 @@ func (k SSHKeygen) command(ctx context.Context, name string, args ...string) *ex
 	return cmd
 }
 
-// output returns "" if the command fails, as it does for an unset key or without an agent.
+// output returns what a command prints, or "" if it fails, as it does for an unset git setting or without an SSH agent.
 func (k SSHKeygen) output(ctx context.Context, name string, args ...string) string {
 	out, err := k.command(ctx, name, args...).Output()
 	if err != nil {

@@ -21,7 +21,7 @@ const NothingToApply = "nothing to apply"
 // Recording is the summary of a merge that has no record yet.
 const Recording = "merged; checking its plan and approvals"
 
-// Merge has the facts about a merge in one place. Those that its Progress makes irrelevant may be left out.
+// Merge has the facts about a merge in one place. The caller may leave out the facts that do not matter at its Progress.
 type Merge struct {
 	Place
 
@@ -289,7 +289,8 @@ func (m Merge) ofLedger(commit string) Standing {
 	return m.ofAccount(*m.Result, FromLedger)
 }
 
-// ledgerListsChanges is false if no change was to a resource, or if the records are too old to list changes.
+// ledgerListsChanges reports whether the ledger says what became of the merge's changes. It does not if no change was to a
+// resource, or if the records are too old to list changes.
 func (m Merge) ledgerListsChanges() bool {
 	if m.Result == nil {
 		return false

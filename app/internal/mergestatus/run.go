@@ -39,7 +39,8 @@ type Run struct {
 	Correction bool
 }
 
-// Gate is a closed gate with the roots of its plan. Main is set for the environment's gate, and for that of a root.
+// Gate is a closed gate with the roots of its plan. Main is set for the environment's gate, and for the gate of a single
+// root.
 type Gate struct {
 	Name  string
 	Main  bool

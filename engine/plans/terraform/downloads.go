@@ -14,7 +14,7 @@ type Download struct {
 	Name string `json:"name"`
 	// Content is the hash of a module's files, or a provider's version.
 	Content string `json:"content"`
-	// Pinned reports that the repository names one version or commit of it.
+	// Pinned reports that the repository's code names one version or commit of the download.
 	Pinned bool `json:"pinned,omitempty"`
 }
 

@@ -42,8 +42,8 @@ func (s *Stored) Twin(other *Stored) (destroyed, created string) {
 	return "", ""
 }
 
-// agree compares the leaves that a planned value sets with an existing one, and counts them. A plan has
-// null for a leaf that is unknown or not set.
+// agree reports whether an existing value equals a planned one in every leaf that the plan sets, and counts the leaves
+// compared. A plan has null for a leaf that is unknown or not set.
 func agree(existing, planned digest.Value) (equal bool, known int) {
 	if planned.IsNull() {
 		return true, 0

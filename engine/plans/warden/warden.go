@@ -19,7 +19,7 @@ type Options struct {
 	Lexicon string // default: github
 }
 
-// orgPlan is what one cycle changes in one organization.
+// orgPlan is what the warden plans to change in one organization.
 type orgPlan struct {
 	org     string
 	changes []change

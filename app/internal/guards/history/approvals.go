@@ -52,7 +52,7 @@ func KeyOf(m *cover.Merge) string {
 	return m.Commit
 }
 
-// IsKeyOf reports whether a key is that of the plan with a digest at any gate of an op.
+// IsKeyOf reports whether a key from [KeyOf] identifies the plan with digest d, at any gate of an op.
 func IsKeyOf(key, op string, d digest.Digest) bool {
 	return strings.HasPrefix(key, op+" ") && strings.HasSuffix(key, " "+d.String())
 }

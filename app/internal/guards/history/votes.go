@@ -38,7 +38,7 @@ type ballot struct {
 	gate.Record
 
 	position int
-	// merge is set for an approval of a pull request.
+	// merge is the merge record if the approval was given on a pull request, and otherwise nil.
 	merge *record.Merge
 }
 

@@ -87,8 +87,8 @@ func (m Member) under() rewriting {
 	}
 }
 
-// providerForm is the address of a provider configuration: in a module or not,
-// its source, and its alias. What older versions wrote is refused.
+// providerForm matches the address of a provider configuration: an optional module path, the source, and an optional
+// alias. It does not match the form that old versions of Terraform wrote, which is refused.
 var providerForm = regexp.MustCompile(`^((?:module\.[^.\[\]]+\.)*)(provider\["[^"\]]+"\](?:\.[^.\[\]]+)?)(\[.*\])?$`)
 
 // providerUnder returns a provider configuration's address in the joined state: inside the member's module if its code
