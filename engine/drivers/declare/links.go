@@ -28,7 +28,8 @@ type Links struct {
 	Targets []string
 }
 
-// Links follows those of some paths. An error for a link that cannot be used is project.Problems.
+// Links finds the symbolic links on the way to paths and below them. An error for a link that cannot be used is
+// project.Problems.
 func (t Tree) Links(paths []string) (Links, error) {
 	w := linkWalk{tree: t, found: Links{To: map[string]string{}}, done: map[string]bool{}}
 	for _, name := range paths {
@@ -91,7 +92,8 @@ func (w *linkWalk) visit(name string, through []string) error {
 	return err
 }
 
-// resolve follows a path from a directory. link is the one whose target it is, and then it must exist.
+// resolve follows the path name from a directory. If name is the target of a symbolic link, link names that link, and the
+// target must exist.
 func (w *linkWalk) resolve(at place, name, link string) (_ place, err error) {
 	for part := range strings.SplitSeq(name, "/") {
 		switch {

@@ -54,7 +54,8 @@ func LoadDeclaration(read func(path string) ([]byte, bool, error)) (*project.Dec
 	return LoadLinked(read, read)
 }
 
-// LoadLinked is LoadDeclaration for a read that follows no symbolic link. readLinked does, for conftest's settings.
+// LoadLinked is LoadDeclaration with two readers. read follows no symbolic link, and readLinked, which reads conftest's
+// settings, follows them.
 func LoadLinked(read, readLinked func(path string) ([]byte, bool, error)) (*project.Declaration, error) {
 	var found string
 	var content []byte

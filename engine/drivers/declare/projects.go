@@ -20,8 +20,8 @@ type Entry struct {
 // is the top.
 type Lister func(dir string) ([]Entry, error)
 
-// Projects answers which projects a workspace has by the names in it alone, so
-// that a tree answers as its checkout would.
+// Projects returns the projects of a workspace. It uses only file names, so a git tree gives the same answer as its
+// checkout.
 func Projects(d *project.Declaration, list Lister) ([]project.WorkspaceMember, error) {
 	return d.Projects(func() (bool, error) { return rootHolds(d, list) })
 }
@@ -73,7 +73,8 @@ func (w *walk) dir(dir string, entries []Entry) error {
 
 var componentName = regexp.MustCompile(`(?i)^(.*)\.component\.(json[c5]?|ya?ml)$`)
 
-// file notes a component file. One beside a matched file of the same name may be its source, and is not missed.
+// file adds name to w.files if it matches, or to w.missed if it would match as JSON or YAML. A file beside a matched one
+// of the same base name may be its source, and does not count as missed.
 func (w *walk) file(name string, siblings []Entry) {
 	if w.matches(name) {
 		w.files = append(w.files, name)

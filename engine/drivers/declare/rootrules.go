@@ -50,7 +50,8 @@ func (l *loader) initExclusions(d *project.Declaration) (globs []string) {
 	return globs
 }
 
-// parseList refuses a link, because a change to its target would not be seen to add or remove a root.
+// parseList reads the file that a root rule repeats over. It refuses a link, because a change to the link's target would
+// not be seen to add or remove a root.
 func (l *loader) parseList(file string) (*project.Node, error) {
 	for name := file; name != "."; name = path.Dir(name) {
 		if info, err := l.root.Lstat(name); err == nil && info.Mode()&fs.ModeSymlink != 0 {
@@ -103,7 +104,8 @@ func (w *ruleWalk) visit(dir string) error {
 	return nil
 }
 
-// addStack refuses a stack whose units are not all known, because a missing one would be taken as removed.
+// addStack adds the units of a directory's Terragrunt stack. It refuses a stack whose units are not all known, because a
+// missing one would be taken as removed.
 func (w *ruleWalk) addStack(dir string) (err error) {
 	stack := Stack{Problem: "this program does not read Terragrunt stacks"}
 	if w.stack != nil {

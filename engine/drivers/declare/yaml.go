@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// parseYAML reads one YAML document of JSON's kinds. Aliases expand within
-// bounds; duplicate keys, own tags and a second document are refused.
+// parseYAML reads one YAML document that has only JSON's types. Aliases expand within bounds; duplicate keys, custom tags
+// and a second document are refused. listed relaxes this for ParseList.
 func parseYAML(data []byte, file string, listed bool) (*project.Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var doc yaml.Node

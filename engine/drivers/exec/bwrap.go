@@ -69,10 +69,9 @@ func (b bwrap) Wrap(cmd Cmd, view View) (Cmd, error) {
 		return Cmd{}, err
 	}
 	args = slices.Concat(args, tmp, viewBinds(view))
-	// Else what a command writes outside the view would seem to work and be
-	// lost with the mounts, a state file for one. And behind a server that is root
-	// it could set what the kernel of the whole machine runs: the files of /proc/sys
-	// ask for root's id and for no capability, and bubblewrap leaves them writable.
+	// Without read-only mounts, a write outside the view, such as a state file, would seem to work and then be lost. And
+	// if the server is root, a command could change the machine's kernel settings: /proc/sys requires only root's user ID
+	// and no capability, and bubblewrap leaves it writable.
 	args = append(args, "--remount-ro", "/", "--remount-ro", "/proc")
 	if cmd.Dir != "" {
 		args = append(args, "--chdir", view.seen(cmd.Dir))
@@ -142,9 +141,8 @@ func behindSystemLinks(path string) string {
 	return path
 }
 
-// viewBinds mounts outer directories before the ones inside them. What is bound
-// is found in the file system outside, so a path can be shown over its own
-// directory that a base covers.
+// viewBinds returns bubblewrap's arguments that mount the view's paths, outer directories first. Each source is a path of
+// the host, so it can be mounted even where View.Base hides it.
 func viewBinds(view View) []string {
 	type bind struct{ flag, from, at string }
 	var binds []bind

@@ -17,7 +17,7 @@ func landlockVersion() (int, error) { return ll.LandlockGetABIVersion() }
 
 // confine restricts this thread and replaces the process with the command.
 func (l launch) confine(env []string) error {
-	// Wrap has required the minimum. Signals and sockets are covered where the kernel can.
+	// Wrap has checked the minimum Landlock version. Signals and sockets are restricted too if the kernel supports that.
 	config := landlock.Config{HandledAccessFS: landlock.V9.HandledAccessFS, Scoped: landlock.V9.Scoped}
 	ruleset, flags, err := config.BestEffort().NewRulesetFD(l.rules()...)
 	if err != nil {
@@ -59,7 +59,8 @@ func (l launch) rules() []landlock.Rule {
 	return rules
 }
 
-// systemPaths leaves out the processes in /proc: a grant would show every command line on the machine.
+// systemPaths returns the system files that every confined command may read. It leaves out the processes in /proc, which
+// would show every command line on the machine.
 func systemPaths() []string {
 	// Python fails on files of /etc that exist and cannot be read.
 	paths, _ := filepath.Glob("/etc/python3*")

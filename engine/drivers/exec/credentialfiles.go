@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// CredentialFiles lets sandboxed commands read files that may be replaced while they run. A sandbox
-// is given a file, not its name, and the directory would show its neighbours. So commands read
-// copies, which the process that runs them renews.
+// CredentialFiles lets sandboxed commands read credential files that may be replaced while they run. Access to a file
+// does not extend to its replacement, and access to its directory would expose other files. So commands read copies,
+// which the process that runs them keeps up to date.
 type CredentialFiles struct {
 	Sandbox Wall
 	// Writable are the paths that the commands can change.
@@ -26,11 +26,11 @@ type CredentialFiles struct {
 	copies    []fileCopy
 }
 
-// Share makes existing paths readable, and returns the value that names them as a command needs it.
-// A sandbox that mounts shows a copy in the file's place. In the others, the value names the copy.
+// Share makes existing paths readable in the sandbox, and returns value, a text that names them, for the command to use.
+// If the sandbox cannot mount a copy in its original's place, the result names the copy instead.
 func (f *CredentialFiles) Share(value string, paths ...string) (string, error) {
 	var moved []string
-	// One path may start with another.
+	// Longest first, because one path may be a prefix of another.
 	for _, path := range slices.SortedFunc(slices.Values(paths), func(a, b string) int { return cmp.Compare(len(b), len(a)) }) {
 		copied, err := f.add(filepath.Clean(path))
 		if err != nil {
@@ -78,7 +78,8 @@ func isProgram(text []byte) bool {
 	return bytes.HasPrefix(text, []byte("#!")) || bytes.HasPrefix(text, []byte("\x7fELF"))
 }
 
-// isReplaceable reports whether a command could point the path at another file, which renewing would then show it.
+// isReplaceable reports whether a command could point the path at another file, whose content the next renewal would then
+// copy into the sandbox.
 func (f *CredentialFiles) isReplaceable(path string) bool {
 	const maxLinks = 40
 	at := "/"

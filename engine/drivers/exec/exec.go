@@ -1,7 +1,6 @@
-// Package exec is the only place that starts processes. It builds a child's
-// environment from nothing, bounds and scrubs its output, stops it in order
-// (SIGINT, a grace, SIGKILL), puts it behind a wall, and supervises the ones
-// that must outlive the server. It knows nothing about the tools it runs.
+// Package exec is the only place that starts processes. It builds a child's environment from nothing, bounds and scrubs
+// its output, stops it in order (SIGINT, a grace, SIGKILL), puts it in a sandbox (a Wall), and supervises the ones that
+// must outlive the server. It knows nothing about the tools it runs.
 package exec
 
 import (
@@ -54,9 +53,8 @@ type Cmd struct {
 	// server must be root.
 	UID uint32 `json:"uid"`
 	GID uint32 `json:"gid"`
-	// Launcher says that Args[0] is a wall's own program whose child is the
-	// command: signals go to that child, in its own session, and the launcher
-	// reports its end.
+	// Launcher says that Args[0] is the sandbox's own program, and the real command is its child. Signals go to that
+	// child, in its own session, and the launcher reports its exit status.
 	Launcher bool `json:"launcher"`
 	// Hold is the path of a lock file that a supervisor and its child hold
 	// until the last of them has ended; a second StartSupervised with the same
@@ -213,8 +211,8 @@ func start(c Cmd, stdout, stderr io.Writer, extra ...*os.File) (*process, error)
 	return p, nil
 }
 
-// live starts the child and waits for it on one thread: a launcher that dies
-// with its parent dies, in truth, with the thread that started it.
+// live starts the child and waits for it on one OS thread, because Linux sends the parent-death signal when the thread
+// that started a process ends.
 func (p *process) live(begun chan<- error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -243,8 +241,8 @@ func (p *process) reap() {
 	p.err = err
 }
 
-// await returns nil once the child ended by itself, else why it was stopped;
-// the child has ended either way.
+// await waits until the child has ended, and stops it if ctx ends or over delivers an error. It returns that reason, or
+// nil if the child ended by itself.
 func (p *process) await(ctx context.Context, over <-chan error) error {
 	var why error
 	select {

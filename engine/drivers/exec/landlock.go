@@ -51,8 +51,8 @@ func checkLandlock(version int, err error) error {
 	return nil
 }
 
-// pathFlags grants nothing inside a writable directory. Landlock only adds rights, and an
-// earlier command could have replaced such a path by a link to any file.
+// pathFlags returns the launcher's -read and -write flags for a view. No flag names a path inside a writable directory:
+// Landlock only adds rights, and an earlier command could have replaced such a path by a link to any file.
 func pathFlags(view View) ([]string, error) {
 	var flags, targets []string
 	sharedReadOnly, sharedWritable := view.sharedPaths()

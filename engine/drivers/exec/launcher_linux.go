@@ -19,8 +19,8 @@ type launch struct {
 	detached, offline bool
 }
 
-// In init, because every program that detects a sandbox must be able to launch it, and
-// because init stays on one thread, to which restrictions and death signals belong.
+// The launcher runs in init, because every program that detects a sandbox must be able to launch it, and because init
+// stays on one thread, to which restrictions and death signals belong.
 func init() { //nolint:gochecknoinits // see above
 	if len(os.Args) < 2 || os.Args[1] != reapArg && os.Args[1] != confineArg {
 		return
@@ -83,7 +83,7 @@ func (l launch) reap() (int, error) {
 	}
 }
 
-// killOrphans goes on until no child is left, since each one that dies hands over its own.
+// killOrphans kills this process's children until none is left. It loops because it inherits the children of each.
 func killOrphans() {
 	for {
 		pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)

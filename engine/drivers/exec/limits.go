@@ -19,9 +19,8 @@ func DefaultLimits() Limits {
 	return Limits{FileSize: 4 << 30, Memory: 8 << 30, CPU: 4 * 3600, Processes: 8192, OpenFiles: 8192}
 }
 
-// wrap prefixes a command by a POSIX shell that sets the limits and becomes
-// the command, so they hold from its first instruction on. A limit above the
-// hard one the server has itself can't be set and is then already stricter.
+// wrap prefixes a command with a POSIX shell that sets the limits and then execs the command, so they apply from its
+// start. Setting a limit above the server's own hard limit fails, which leaves the stricter one in force.
 func (l Limits) wrap(args []string) []string {
 	var set strings.Builder
 	add := func(flag string, value, unit int64) {

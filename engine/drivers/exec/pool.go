@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A share that has started at most smallShare children keeps its slot for the pause between two of
-// them. Otherwise the init, plan and show of one root would each wait for another share's child.
+// A share (see WithShare) that has started at most smallShare children keeps its slot for a short pause after each.
+// Otherwise the init, plan and show of one root would each wait for another share's child.
 const (
 	smallShare = 12
 	pause      = 250 * time.Millisecond
@@ -24,8 +24,8 @@ type Pool struct {
 	line *line
 }
 
-// line has the shares that hold a slot or wait for one. A share joins at the back, and returns
-// there whenever one of its children ends.
+// line is the queue of shares that hold a slot or wait for one. A share joins at the back, and returns there whenever one
+// of its children ends.
 type line struct {
 	accounts []*account
 	unshared share // of contexts without a share
@@ -56,8 +56,8 @@ type (
 	waitKey  struct{}
 )
 
-// WithShare returns a context whose children form one share of every pool. A free slot goes to the
-// share that has the fewest, so small work does not wait for all of large work.
+// WithShare returns a context whose child processes form one share: a group that competes as one for a pool's slots. A
+// free slot goes to the share that has the fewest, so a small job does not wait for all of a large one.
 func WithShare(ctx context.Context) context.Context {
 	return context.WithValue(ctx, shareKey{}, &share{})
 }

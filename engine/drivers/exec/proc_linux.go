@@ -20,8 +20,7 @@ func awaitExit(pid int) bool {
 	}
 }
 
-// nicer is how far children stand back: whoever waits for an answer of the
-// server is not held up by what it runs.
+// nicer is added to the nice value of child processes, so that they do not slow the server's responses.
 const nicer = 5
 
 // standBack lowers the priority of a child that has just started, and so of all

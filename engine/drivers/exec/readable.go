@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// Readable returns the paths that a command in the sandbox can read. shared are the writablePaths.
+// Readable returns those of paths that a command in the sandbox can open, with links resolved. shared are the directories
+// of the writablePaths setting.
 func Readable(ctx context.Context, sandbox Wall, shared, paths []string) ([]string, error) {
 	dir, err := os.MkdirTemp("", "chant-probe-")
 	if err != nil {

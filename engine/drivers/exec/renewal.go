@@ -24,14 +24,14 @@ type fileCopy struct {
 	Renewed bool   `json:"renewed"`
 }
 
-// renewal updates the copies of one command.
+// renewal keeps the copies of one command's credential files up to date.
 type renewal struct {
 	Copies []fileCopy `json:"copies"`
-	// Moved is set if the command finds the copies at their own paths.
+	// Moved is set if the command reads the copies at their own paths, because they are not mounted over the originals.
 	Moved bool `json:"moved"`
 }
 
-// start updates the copies at once, and then until done is closed.
+// start updates the copies of the credential files now, and then periodically until done is closed.
 func (r renewal) start(done <-chan struct{}) {
 	if len(r.Copies) == 0 {
 		return
@@ -52,8 +52,8 @@ func (r renewal) start(done <-chan struct{}) {
 	}()
 }
 
-// update copies the files that differ from their last version. One that is missing or empty
-// is being replaced, so its copy stays as it is.
+// update copies each credential file that has changed since the version in last. A missing or empty file is being
+// replaced, so its copy stays as it is.
 func (r renewal) update(last []os.FileInfo) {
 	for i, c := range r.Copies {
 		info, err := os.Stat(c.From)
@@ -73,7 +73,8 @@ func isSameVersion(a, b os.FileInfo) bool {
 
 var pathInFile = regexp.MustCompile(`[\w.~/@+-]+`)
 
-// withCopies points a file at the copies of the files that it names, as a kubeconfig names a token.
+// withCopies replaces the paths of other credential files in text with those of their copies. A kubeconfig, for example,
+// may name a token file.
 func (r renewal) withCopies(text []byte) []byte {
 	if !r.Moved || !slices.ContainsFunc(r.Copies, func(c fileCopy) bool { return bytes.Contains(text, []byte(c.From)) }) {
 		return text
@@ -101,7 +102,8 @@ func readCredential(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, maxCredential))
 }
 
-// overwrite never replaces or empties the file, because the sandbox shares that very file with its readers.
+// overwrite writes text into an existing file in place. It never replaces or empties the file, because sandboxed commands
+// have access to that very file and may be reading it.
 func overwrite(path string, text []byte) error {
 	if old, err := readCredential(path); err == nil && bytes.Equal(old, text) {
 		return nil

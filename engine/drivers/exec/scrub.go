@@ -76,7 +76,7 @@ func formsOf(v string) []string {
 
 func (s *scrubber) pending() int { return len(s.buf) }
 
-// next takes a chunk and returns what is certain to hold no secret's part.
+// next adds a chunk of the stream and returns the masked text so far. It holds back an ending that may start a secret.
 func (s *scrubber) next(chunk []byte) []byte {
 	if s.finder.Empty() {
 		return chunk
@@ -113,8 +113,8 @@ func (s *scrubber) find() (matches []search.Span, open int) {
 	return joined, open
 }
 
-// drain masks and returns the text before the position decided, from which on
-// a value may still be incomplete.
+// drain masks and returns the buffered text before the position decided. Text from there on may be the start of a secret,
+// and stays in the buffer.
 func (s *scrubber) drain(matches []search.Span, decided int) []byte {
 	var out []byte
 	done := 0

@@ -14,8 +14,7 @@ import (
 	"time"
 )
 
-// The files of a supervised command's directory. What is there after a crash
-// is the whole truth about it.
+// The files of a supervised command's directory. After a crash, they are the only record of the command.
 const (
 	lockFile      = "lock"       // held by the supervisor
 	childLockFile = "child.lock" // held by the child and what it starts
@@ -82,8 +81,8 @@ func StartSupervised(ctx context.Context, dir string, c Cmd) (*Supervised, error
 	}()
 	if err != nil {
 		for _, f := range locks {
-			// Closing does not let go while a child that is just being started
-			// elsewhere in this process still has a copy.
+			// Closing the file does not release the lock while a child that this process is just starting has a copy of
+			// the descriptor.
 			_ = flock(f, syscall.LOCK_UN)
 		}
 		return nil, fmt.Errorf("starting %s: %w", c.name(), err)
@@ -113,8 +112,7 @@ func takeLocks(ctx context.Context, dir, hold string) ([]*os.File, error) {
 		return locks, err
 	}
 	locks = append(locks, held)
-	// Shared from here on, so that the child can hold it by itself too. Who
-	// slipped in between makes this fail.
+	// Make the lock shared, so that the child can take it too. This fails if another process took it during the change.
 	if err := flock(held, syscall.LOCK_SH|syscall.LOCK_NB); err != nil {
 		return locks, err
 	}
@@ -164,7 +162,7 @@ func spawn(dir string, c Cmd, locks []*os.File) (*Supervised, error) {
 	return s, nil
 }
 
-// follow hands lines on until the supervisor ends.
+// follow passes the command's output lines to onLine until the supervisor ends.
 func (s *Supervised) follow(lines io.ReadCloser) {
 	defer close(s.ended)
 	defer func() { _ = lines.Close() }()
@@ -245,8 +243,8 @@ type statusRecord struct {
 	Error    string `json:"error,omitempty"` // why the command could not be started
 }
 
-// Recover tells how the command of a directory stands, from the directory
-// alone. A command that could not be started is ErrNotStarted with the reason.
+// Recover returns the status of a supervised command from the files in its directory. If the command could not be
+// started, the error is ErrNotStarted with the reason.
 func Recover(dir string) (Status, error) {
 	st, found, err := readStatus(dir)
 	if found || err != nil {

@@ -26,7 +26,8 @@ type relayedLine struct {
 	Line   string `json:"l"`
 }
 
-// A supervisor starts for every apply, and the initialisation of the other packages would be most of its work.
+// The supervisor runs in init, because one starts for every apply and initialising the other packages would be most of
+// its work.
 func init() { //nolint:gochecknoinits // see above
 	if len(os.Args) != 2 || os.Args[1] != supervisorArg {
 		return

@@ -91,7 +91,8 @@ func makeWritable(dir string) {
 	})
 }
 
-// keepFor keeps directories for as long as a supervised command runs, because that outlives a killed process.
+// keepFor protects dirs from RemoveAbandoned while the command in the directory supervised runs. That command outlives
+// this process if this one is killed.
 func keepFor(supervised string, dirs []*TempDir) error {
 	supervised, err := filepath.Abs(supervised)
 	if err != nil {
@@ -113,7 +114,8 @@ var (
 	filesName = regexp.MustCompile(`^chant-files-\d+$`)
 )
 
-// unownedAge is how long copies without an owner file are kept. An earlier release made them, and may still use them.
+// unownedAge is how long a directory of credential copies without an owner file is kept. An earlier release made it, and
+// may still use it.
 const unownedAge = 24 * time.Hour
 
 // RemoveAbandoned removes this user's TempDirs whose process has ended, unless a supervised command still uses them.
@@ -155,7 +157,8 @@ func removeIfAbandoned(ownerPath string) error {
 	return removeOwned(strings.TrimSuffix(ownerPath, ownerSuffix))
 }
 
-// isInUse takes the lock of an owner file if it is free.
+// isInUse reports whether a TempDir's process, or a supervised command that uses the TempDir, still runs. It takes the
+// lock of the owner file if that is free.
 func isInUse(owner *os.File) (bool, error) {
 	err := flock(owner, syscall.LOCK_EX|syscall.LOCK_NB)
 	if errors.Is(err, ErrRunning) {

@@ -23,7 +23,7 @@ const (
 	maxToken      = 64 << 10
 )
 
-// tokenLength returns that of the token at the start of b.
+// tokenLength returns the length of the token at the start of b.
 func tokenLength(b []byte) int { return len(b) - len(bytes.TrimLeft(b, tokenAlphabet)) }
 
 // openToken returns where a token starts that may continue after b, or else len(b).

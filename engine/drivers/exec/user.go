@@ -88,9 +88,8 @@ func userOf(dir string) uint32 {
 	return firstUID + h.Sum32()%uidCount
 }
 
-// own gives a tree to the user and closes its top to everyone else. A tree
-// that has it already is left alone: the second command of a run finds the
-// files of the first.
+// own makes uid the owner of a file tree, and closes its top directory to everyone else. It does nothing if uid owns the
+// top already, as for the second command of a run.
 func own(top string, uid uint32) error {
 	info, err := os.Lstat(top)
 	if err != nil {
@@ -113,9 +112,8 @@ func own(top string, uid uint32) error {
 	return root.Chmod(".", 0o700)
 }
 
-// give goes through the root alone: who has the user already owns a part of
-// the tree while the rest is walked, and could put links out of it there. It is
-// no fs.WalkDir, which refuses names that are no UTF-8.
+// give makes uid the owner of path and all below it. It uses an os.Root because a process of that user could meanwhile
+// add links that lead out of the tree, and avoids fs.WalkDir, which refuses names that are not UTF-8.
 func give(root *os.Root, path string, uid int) error {
 	if err := root.Lchown(path, uid, uid); err != nil {
 		return err

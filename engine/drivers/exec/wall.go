@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// Wall puts a command where it sees its own files and nothing of the server:
-// not its environment, state directory, clone or other runs.
-// The network stays open, since providers and backends need it.
+// Wall is a sandbox: it lets a command see its own files, but not the server's environment, state directory, clone or
+// other runs. The network stays open, since providers and backends need it.
 type Wall interface {
 	// Name is "bwrap", "landlock", "user" or "none".
 	Name() string
@@ -28,8 +27,8 @@ type Wall interface {
 // directories.
 type View struct {
 	ReadOnly, ReadWrite []string
-	// Base is shown read-only beneath the other paths; the zero value is none. What
-	// of them lies in it replaces a directory of it, reached through no link.
+	// Base is a read-only directory that is mounted before the other paths; the zero value is none. Another path inside
+	// it must be a directory that Base has too, reached through no link.
 	Base Mount
 	// Moved shows the view's paths below From, and Cmd.Dir, below At instead. Only a
 	// sandbox that mounts can do that.
@@ -39,7 +38,7 @@ type View struct {
 	// Shared are writable too but belong to no single run, such as a state
 	// directory: a wall leaves their ownership alone.
 	Shared []string
-	// SharedReadOnly lets the command only read them.
+	// SharedReadOnly makes the Shared paths read-only.
 	SharedReadOnly bool
 	// Detached commands may outlive the server; others end with it where the
 	// wall can do that.
@@ -104,10 +103,9 @@ const (
 
 const probeTimeout = 10 * time.Second
 
-// DetectWall returns the named wall after running a command behind it, or for
-// "auto" the first of bwrap, landlock and user that works. Only "none" is
-// without isolation, and "auto" never chooses it: with no wall the error says
-// what each try failed of.
+// DetectWall returns the named sandbox after testing it with a command. For "auto" it returns the first of bwrap,
+// landlock and user that works, or an error that says why each failed. "auto" never chooses "none", which has no
+// isolation.
 func DetectWall(ctx context.Context, want string) (Wall, error) {
 	candidates := []Wall{newBwrap(), landlocked{}, newUser()}
 	switch want {
@@ -165,7 +163,7 @@ func probe(ctx context.Context, w Wall) error {
 	return res.Err("probe")
 }
 
-// unmounted refuses a view that only a wall which mounts can give.
+// unmounted returns an error if the view needs mounts. Sandboxes that cannot mount call it.
 func (v View) unmounted(wall Wall) error {
 	if v.Base != (Mount{}) {
 		return fmt.Errorf("isolation %s can't mount %s as %s", wall.Name(), v.Base.From, v.Base.At)
@@ -176,7 +174,7 @@ func (v View) unmounted(wall Wall) error {
 	return nil
 }
 
-// noWall isolates nothing but still limits.
+// noWall applies resource limits but no isolation.
 type noWall struct{}
 
 func (noWall) Name() string { return WallNone }

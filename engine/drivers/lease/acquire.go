@@ -42,7 +42,8 @@ func (l *Leases) Acquire(ctx context.Context, key, op string, ttl time.Duration)
 	return x, nil
 }
 
-// acquireFree does not look first, unless a holder was seen: the push fails if there is one.
+// acquireFree tries to take the lease without a fetch, unless a holder was seen. That is safe, because the push fails if
+// there is a holder.
 func (l *Leases) acquireFree(ctx context.Context, key, op string, ttl time.Duration) (*Lease, error) {
 	if !l.sawHolder(key) {
 		if x, err := l.take(ctx, key, op, ttl, ""); !errors.Is(err, ErrRace) {
@@ -57,8 +58,7 @@ func (l *Leases) acquire(ctx context.Context, key, op string, ttl time.Duration)
 	if err != nil {
 		return nil, err
 	}
-	// A record of our own that no Lease of ours stands for is left from a push
-	// whose answer was lost.
+	// A record with this holder's name is left from a push whose response was lost, and may be replaced at once.
 	if left := l.observe(key, at); left > 0 && at.record.Holder != l.holder {
 		return nil, at.held(key, left)
 	}
@@ -143,7 +143,7 @@ type Lease struct {
 	ended  bool
 }
 
-// check looks and makes sure that the lease is still this one.
+// check fetches the lease's ref, and returns an error unless it still holds this lease.
 func (x *Lease) check(ctx context.Context) (standing, error) {
 	at, err := x.leases.look(ctx, x.key)
 	if err != nil {
@@ -227,8 +227,8 @@ func (x *Lease) Renew(ctx context.Context) error {
 	return nil
 }
 
-// replace puts oid in the place of this lease. A push checks that the remote still has the
-// lease, so it looks only after a conflict, which an unanswered renewal may also have caused.
+// replace moves the lease's ref to oid, or deletes it for "". The push itself checks that the remote still has the lease,
+// so replace fetches only after a conflict, which a renewal whose response was lost may also cause.
 func (x *Lease) replace(ctx context.Context, oid string) error {
 	if x.leases.clone.Remote() != "" {
 		if err := x.leases.put(ctx, x.key, x.oid, oid); !errors.Is(err, ErrRace) {

@@ -39,8 +39,7 @@ var ErrLost = errors.New("the lease is lost")
 type Held struct {
 	Key, Op, Holder  string
 	Since, ExpiresAt string // as the holder wrote them
-	// Dead is how long until the observer may take it for dead when the holder
-	// says nothing more.
+	// Dead is how much longer the lease must stay unchanged before this process may take it over.
 	Dead time.Duration
 }
 
@@ -48,8 +47,7 @@ func (h *Held) Error() string {
 	return fmt.Sprintf("lease %s is held by %s for %s since %s, until %s", h.Key, h.Holder, h.Op, h.Since, h.ExpiresAt)
 }
 
-// Clock tells the wall time written into records, and a monotonic reading that
-// no clock step moves and that all judging goes by.
+// Clock gives the wall time that is written into records, and the monotonic time that decides when a lease has expired.
 type Clock struct {
 	Wall func() time.Time
 	Mono func() time.Duration
@@ -120,7 +118,7 @@ func (l *Leases) sawHolder(key string) bool {
 	return l.seen[key].oid != ""
 }
 
-// reserve makes sure that this process takes a key once.
+// reserve marks a key as taken by this process. It returns false if it is marked already.
 func (l *Leases) reserve(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -41,9 +41,8 @@ func parseRecord(data []byte) (Record, error) {
 	return r, nil
 }
 
-// ttl is how long the holder took the lease for at its last word, by its own
-// clock. A renewal that does not say when it was made stretches the span, so
-// that MaxTTL bounds it.
+// ttl returns the time from the last renewal, or else the acquisition, to the expiry, both by the holder's clock. It is
+// at most MaxTTL, because a renewal without RenewedAt makes that span too long.
 func (r Record) ttl() time.Duration {
 	from := r.RenewedAt
 	if from == "" {

@@ -22,8 +22,8 @@ type standing struct {
 func refOf(key string) string  { return "refs/chant/lease/" + key }
 func sideOf(key string) string { return "refs/chant/lease-remote/" + key }
 
-// look reads the record that counts. The remote's goes into a side ref, never
-// onto the local one.
+// look fetches and reads the current record of a key. The remote's record is fetched into a side ref, never onto the
+// local lease ref.
 func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 	if err := checkKey(key); err != nil {
 		return standing{}, err
@@ -36,7 +36,8 @@ func (l *Leases) look(ctx context.Context, key string) (standing, error) {
 	return l.fetched(ctx, key)
 }
 
-// refspecOf is a pattern, so that a lease that is not there is no error and the side ref of one that is gone goes too.
+// refspecOf returns the refspec that fetches a key's lease. It is a pattern, so that a missing lease is no error and its
+// side ref is pruned.
 func refspecOf(key string) string { return "+" + refOf(key) + "*:" + sideOf(key) + "*" }
 
 // fetched is look without the fetch.
@@ -89,7 +90,8 @@ func (l *Leases) put(ctx context.Context, key, old, oid string) error {
 	return err
 }
 
-// track moves the side ref after a push, which saves the next fetch its work. That fetch corrects a failure.
+// track moves the side ref, the local copy of the remote's lease ref, after a push. That saves the next fetch work, and
+// that fetch corrects a failure.
 func (l *Leases) track(ctx context.Context, key, old, oid string) {
 	if side, err := l.clone.Ref(ctx, sideOf(key)); err == nil && side == old {
 		_ = l.clone.MoveRefs(ctx, git.Move{Ref: sideOf(key), Old: old, New: oid})
@@ -122,8 +124,7 @@ func (l *Leases) move(ctx context.Context, m git.Move) error {
 	}
 }
 
-// pause waits a moment, another one each time, or for the context to end, which is
-// the error.
+// pause sleeps for a short random time. It returns an error if the context ends first.
 func pause(ctx context.Context) error {
 	timer := time.NewTimer(20*time.Millisecond + rand.N(60*time.Millisecond)) //nolint:gosec // spreads writers, guards nothing
 	defer timer.Stop()

@@ -36,7 +36,8 @@ func (l *Ledger) land(ctx context.Context, at state, commit string) (Written, er
 	return l.keep(ctx, at, commit, err)
 }
 
-// pushBoth is push with the state's deletion. If that fails for any reason, it pushes the commit alone.
+// pushBoth pushes a commit and deletes the ref at.deletion in the same push. If that fails for any reason, it pushes the
+// commit alone.
 func (l *Ledger) pushBoth(ctx context.Context, at state, commit string) (deleted bool, _ error) {
 	if d := at.deletion; d.Ref != "" && l.clone.PushAndDelete(ctx, git.Move{Ref: localRef, Old: at.remote, New: commit}, d.Ref, d.Old) == nil {
 		return true, nil
@@ -77,9 +78,8 @@ func (l *Ledger) remoteHolds(ctx context.Context, commit string) (bool, error) {
 	return l.clone.IsAncestor(ctx, commit, remote)
 }
 
-// landed moves the local refs after the remote took the commit. They are a copy
-// by now: when another process moved them meanwhile, the next read finds them
-// in order.
+// landed moves the local refs after the remote has accepted a commit. If another process moved them meanwhile, that is
+// harmless: the next read updates them from the remote.
 func (l *Ledger) landed(ctx context.Context, at state, commit string) Written {
 	err := l.move(ctx,
 		git.Move{Ref: localRef, Old: at.local, New: commit},
@@ -92,7 +92,7 @@ func (l *Ledger) landed(ctx context.Context, at state, commit string) Written {
 	return w
 }
 
-// keep makes a commit that the remote did not take a local fact.
+// keep moves the local branch to a commit that could not be pushed, and returns a warning that says so.
 func (l *Ledger) keep(ctx context.Context, at state, commit string, cause error) (Written, error) {
 	err := l.move(ctx, git.Move{Ref: localRef, Old: at.local, New: commit})
 	if errors.Is(err, git.ErrRefMoved) {
@@ -115,7 +115,7 @@ func (l *Ledger) landLocal(ctx context.Context, at state, commit string) (Writte
 	return Written{Tip: commit}, err
 }
 
-// move takes its turn among the readers of this process that follow the remote.
+// move moves local refs under the lock that this process's readers hold while they update the same refs.
 func (l *Ledger) move(ctx context.Context, moves ...git.Move) error {
 	l.refs.Lock()
 	defer l.refs.Unlock()

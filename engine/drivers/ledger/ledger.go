@@ -1,6 +1,6 @@
-// Package ledger reads and writes the orphan branch chant/lifecycle: append-only
-// facts, pushed with a lease before the local branch moves. It knows how files are
-// added and when a branch may be trusted, and nothing of what a line means.
+// Package ledger reads and writes the orphan branch chant/lifecycle. Its records are append-only, and each write is
+// pushed with a compare-and-swap before the local branch moves. The package knows how files are added and when the branch
+// may be trusted, but not what a record means.
 package ledger
 
 import (
@@ -70,8 +70,8 @@ func Open(clone *git.Clone, now func() time.Time) *Ledger {
 	return &Ledger{clone: clone, now: now, fault: func(string) {}}
 }
 
-// Counts tell how often this process wrote to the ledger, and how often another
-// writer was faster and it had to decide again.
+// Counts returns how often this process wrote to the ledger, and how often it had to retry because another writer was
+// faster.
 func (l *Ledger) Counts() (appended, contended int64) {
 	return l.appended.Load(), l.contended.Load()
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// corrections turn the files of a commit into those that a sealing writer believes. Its next commit stores them, so
-// the tree of a sealed commit needs none but those that its claims list.
+// corrections undo the changes by others that a sealing writer (see OpenSealed) does not believe. Its next commit stores
+// them, so a sealed commit needs only the corrections that its custody.Claims list.
 type corrections struct {
 	tip, accepted   string // that they were made for
 	restored        map[string][]byte
 	ignored, copied map[string]bool
 }
 
-// believed returns the ledger at a tip as this writer believes it.
+// believed returns the snapshot of a tip, without the changes by others that this writer does not believe.
 func (l *Ledger) believed(ctx context.Context, tip string) (*Snapshot, error) {
 	snap, err := l.at(ctx, tip)
 	if err != nil || l.key == nil || tip == "" {
@@ -125,7 +125,7 @@ func (l *Ledger) follows(ctx context.Context, c, other git.Commit) (bool, error)
 	return l.clone.IsAncestor(ctx, other.Parent, c.Parent)
 }
 
-// correct replays the commits after a trusted one, up to a snapshot.
+// correct returns the corrections for a tip, by replaying the commits between a trusted commit and that tip.
 func (l *Ledger) correct(ctx context.Context, trusted string, tip *Snapshot) (*corrections, error) {
 	base, err := l.at(ctx, trusted)
 	if err != nil {
@@ -302,7 +302,8 @@ func (s *Snapshot) Claims() (custody.Claims, error) {
 	return custody.Parse(data)
 }
 
-// Disbelieved returns what someone else has written to a file that the snapshot reads otherwise, or nil.
+// Disbelieved returns the branch's version of a file if the snapshot reads another, because it does not believe that
+// version's writer. Otherwise it returns nil.
 func (s *Snapshot) Disbelieved(path string) ([]byte, error) {
 	if !s.ignored[path] && !s.copied[path] {
 		return nil, nil

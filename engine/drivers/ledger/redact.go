@@ -47,8 +47,8 @@ func (s *Snapshot) isRedacted(path string) bool {
 	return wrapped
 }
 
-// Redact replaces the whole branch with its rewritten history and one more commit, for the file that
-// record returns. If that has no path, nothing changes. The caller then runs Accept.
+// Redact replaces the whole branch with the history that r rewrites, plus one commit that adds the file that record
+// returns. If that file has no path, nothing changes. The caller then runs Accept.
 func (l *Ledger) Redact(ctx context.Context, snap *Snapshot, r git.Rewriter, record func() (File, error)) error {
 	at, err := l.followLocked(ctx)
 	if err != nil {
@@ -94,7 +94,7 @@ var errMovedOn = errors.New("the ledger got a new record meanwhile, so nothing w
 // Purged says what Accept did about the history from before a redaction.
 type Purged struct {
 	Done bool
-	// Holders are the refs of others that still have it.
+	// Holders are the refs, other than the ledger's, that still reach that history.
 	Holders []string
 }
 

@@ -16,8 +16,8 @@ func hasReplacement(d decision) bool {
 	return slices.ContainsFunc(d.files, func(f File) bool { return f.Instead != nil })
 }
 
-// writeOrReplace writes what a group decided. If the remote refuses that, it writes the replacements
-// instead. A refused commit is never stored locally while that can help: every later push would include it.
+// writeOrReplace writes the files of a group of updates. If the remote refuses the push, it tries again with each
+// File.Instead. It does so before storing a refused commit locally, because every later push would include that commit.
 func (l *Ledger) writeOrReplace(ctx context.Context, at state, base *Snapshot, decisions []decision, files map[string][]byte, message string) (_ Written, replaced bool, _ error) {
 	if !slices.ContainsFunc(decisions, hasReplacement) {
 		written, err := l.write(ctx, at, base, files, message)
@@ -45,13 +45,13 @@ func (l *Ledger) writeOrReplace(ctx context.Context, at state, base *Snapshot, d
 	if _, refused := git.Forbidden(err); !refused || l.clone.Owned() {
 		return written, true, err
 	}
-	// The content was not the cause, so a checkout keeps all of it.
+	// The remote refuses the replacements too, so a user's checkout stores the original files locally.
 	written, err = l.write(ctx, at, base, files, message)
 	return written, false, err
 }
 
-// restore adds those replaced files that the remote accepts, by halves. Their replacements are on the
-// ledger, so a failure loses nothing that was promised.
+// restore writes the original files after their replacements, and halves the list to find those that the remote accepts.
+// A failure is harmless, because the replacements are on the ledger.
 func (l *Ledger) restore(ctx context.Context, message string, files []File, written Written) Written {
 	end := l.submit(ctx, message, func(*Snapshot) ([]File, error) { return files, nil }, true, git.Move{})
 	if end.err != nil {

@@ -20,8 +20,9 @@ type Accepted interface {
 	Start(ctx context.Context, commit string) error
 }
 
-// OpenSealed is Open for a writer that does not trust the others. It ends each commit message with a seal under key,
-// and its snapshots have only what [custody.Claims.Keep] keeps of other commits. It has sealed with the former keys before.
+// OpenSealed is Open for a writer that does not trust the others. It ends each commit message with a seal under key, and
+// its snapshots have only what [custody.Claims.Keep] keeps of other commits. former are its earlier keys, whose seals
+// still count.
 func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Accepted, former ...[]byte) *Ledger {
 	l := Open(clone, now)
 	l.key = key
@@ -30,7 +31,7 @@ func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Acc
 	return l
 }
 
-// start accepts the ledger as a sealing writer first finds it.
+// start stores the first tip that a sealing writer sees as the accepted commit, unless one is stored already.
 func (l *Ledger) start(ctx context.Context, tip string) error {
 	if l.key == nil || l.started.Load() {
 		return nil

@@ -51,7 +51,7 @@ func (l *Ledger) Offline(ctx context.Context) (*Snapshot, error) {
 	return l.believed(ctx, tip)
 }
 
-// Fetched is Snapshot where Refspec was fetched a moment ago, with other things.
+// Fetched is Snapshot without the fetch, for a caller that has just fetched Refspec.
 func (l *Ledger) Fetched(ctx context.Context) (*Snapshot, error) {
 	return l.pinned(ctx, l.moveOn)
 }
@@ -114,7 +114,7 @@ func (s *Snapshot) Read(path string) ([]byte, bool, error) {
 // directory that is not there is empty. "" is the root.
 func (s *Snapshot) List(dir string) ([]string, error) { return s.ListFrom(dir, "") }
 
-// ListFrom is List for the names with a start.
+// ListFrom is List for the names that begin with start.
 func (s *Snapshot) ListFrom(dir, start string) ([]string, error) {
 	dir = strings.Trim(dir, "/")
 	entries, _, err := s.clone.ListSubtreeFrom(s.ctx, s.tree, dir, start)

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// state is where the branch stands: object ids, "" for a ref that is not there.
+// state has the commit IDs of the ledger's refs, with "" for a missing ref, and the options of the next push.
 type state struct {
 	local, remote, seen string
 	tip                 string   // what may be trusted
@@ -18,7 +18,7 @@ type state struct {
 	remoteOnly          bool     // nor is one whose push fails for another reason
 }
 
-// assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.
+// assume returns the state as it was last fetched or written, without a fetch. It returns errAgain if a fetch is needed.
 func (l *Ledger) assume(ctx context.Context) (state, error) {
 	s, err := l.followLocked(ctx)
 	unstarted := l.key != nil && !l.started.Load()
@@ -52,7 +52,7 @@ func (l *Ledger) sync(ctx context.Context) (state, error) {
 	return l.moveOn(ctx)
 }
 
-// moveOn takes what was fetched for the ledger, where it can be trusted.
+// moveOn is sync without the first fetch.
 func (l *Ledger) moveOn(ctx context.Context) (state, error) {
 	s, err := l.followFetched(ctx)
 	if err != nil {
@@ -85,7 +85,7 @@ func (l *Ledger) followLocked(ctx context.Context) (state, error) {
 	}
 }
 
-// follow judges what was fetched and moves the local refs on.
+// follow checks that the fetched ledger was not rewound and has not diverged, and fast-forwards the local refs.
 func (l *Ledger) follow(ctx context.Context) (state, error) {
 	if l.clone.Remote() == "" {
 		return l.followLocal(ctx)
@@ -163,7 +163,7 @@ func (l *Ledger) checkSeen(ctx context.Context, seen, tip string) error {
 	return nil
 }
 
-// newer picks the tip of two histories where one holds the other.
+// newer returns whichever of two tips contains the other, or ErrDiverged.
 func (l *Ledger) newer(ctx context.Context, local, remote string) (string, error) {
 	switch {
 	case local == "" || local == remote:

@@ -125,7 +125,7 @@ type outcome struct {
 	replaced []File // that the remote may have refused
 }
 
-// ask has the caller decide; present is false when it has left.
+// ask has the Update's caller run its Decide on s. present is false if the caller has stopped waiting.
 func (r *request) ask(s *Snapshot) (a answer, present bool) {
 	select {
 	case r.turn <- s:
@@ -157,7 +157,7 @@ func (l *Ledger) enqueue(r *request) {
 	}
 }
 
-// withdraw takes a request back and tells its caller how far it had come.
+// withdraw removes a cancelled request from the queue. Its error says whether the write may still complete.
 func (l *Ledger) withdraw(r *request) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -170,9 +170,8 @@ func (l *Ledger) withdraw(r *request) error {
 	return fmt.Errorf("writing to %s: stopped waiting, but the write may still complete: %w", Branch, context.Cause(r.ctx))
 }
 
-// lead writes for everyone who waits, until nobody does. Whoever asks while a
-// group is being written is in the next group, whose fetch starts after it
-// asked.
+// lead writes the waiting requests as one group, and repeats until none is left. A request that arrives during a write
+// joins the next group, so its fetch starts after it arrived.
 func (l *Ledger) lead() {
 	for {
 		l.mu.Lock()

@@ -10,7 +10,7 @@ import (
 // Version identifies what a snapshot reads, so that a later one can tell what has changed. It may be stored.
 type Version struct {
 	Tip string `json:"tip"`
-	// Corrected has a hash of each file that it reads otherwise than the tip has it.
+	// Corrected has a hash of each file whose content in the snapshot differs from that in the commit Tip.
 	Corrected map[string]string `json:"corrected,omitempty"`
 }
 
@@ -19,7 +19,7 @@ func (v Version) Equal(other Version) bool {
 	return v.Tip == other.Tip && maps.Equal(v.Corrected, other.Corrected)
 }
 
-// Version returns that of the snapshot.
+// Version returns the snapshot's Version.
 func (s *Snapshot) Version() Version {
 	paths := slices.Collect(maps.Keys(s.added))
 	paths = slices.AppendSeq(paths, maps.Keys(s.restored))

@@ -22,7 +22,7 @@ const maxAttempts = 10
 // errAgain says that another writer was faster: decide on what stands now.
 var errAgain = errors.New("conflict with a concurrent write")
 
-// serve writes one group, again as often as others are faster.
+// serve writes one group of requests, and retries when another writer was faster.
 func (l *Ledger) serve(ctx context.Context, group []*request) {
 	if !slices.ContainsFunc(group, func(r *request) bool { return !r.fetched }) {
 		if err := l.round(ctx, group, l.assume); !errors.Is(err, errAgain) {
@@ -46,8 +46,8 @@ func (l *Ledger) serve(ctx context.Context, group []*request) {
 	l.settle(ctx, group, fmt.Errorf("%w: %w", ErrContended, last))
 }
 
-// settle passes a group's failure on. A group of several is tried one by one
-// first, so that a write that can't be made fails nobody else's.
+// settle gives a group's error to its requests. If their files cannot be written together, it retries each request alone,
+// so that a bad one does not fail the others.
 func (l *Ledger) settle(ctx context.Context, group []*request, err error) {
 	switch {
 	case err == nil:
@@ -87,9 +87,8 @@ func (d decision) mayStayLocal() bool {
 	return slices.ContainsFunc(d.files, func(f File) bool { return !f.RemoteOnly })
 }
 
-// round looks, has each member decide, and writes. When it returns nil every
-// member has its outcome. An answer may rest on what a member before it is
-// about to write, so none is given out before that is written.
+// round makes one attempt: it reads the ledger with look, has each request decide, and writes. When it returns nil, every
+// request has its outcome. None gets it before the write, because a decision may rest on an earlier request's files.
 func (l *Ledger) round(ctx context.Context, group []*request, look func(context.Context) (state, error)) error {
 	at, err := look(ctx)
 	if errors.Is(err, git.ErrRefMoved) {
@@ -161,7 +160,7 @@ func decideAll(base *Snapshot, group []*request) ([]decision, map[string][]byte,
 	return decisions, added, commitMessage(messages)
 }
 
-// after is what was added so far with these files on top.
+// after returns the content of all files added to the snapshot so far, with files applied on top.
 func (s *Snapshot) after(files []File) (map[string][]byte, error) {
 	next := s.with(s.ctx, s.added)
 	if next.added == nil {
@@ -190,8 +189,7 @@ func (s *Snapshot) after(files []File) (map[string][]byte, error) {
 	return next.added, nil
 }
 
-// commitMessage is the common message of a group, or a subject that counts with
-// the messages below.
+// commitMessage returns the message that all requests share, or else a count of records with their messages below it.
 func commitMessage(messages []string) string {
 	distinct := slices.Compact(slices.Sorted(slices.Values(messages)))
 	if len(distinct) == 1 {
@@ -243,7 +241,7 @@ func (l *Ledger) write(ctx context.Context, at state, base *Snapshot, files map[
 	return written, nil
 }
 
-// named lists the paths of a write for people, the first few of many.
+// named lists the first few paths of a write, for an error message.
 func named(files map[string][]byte) string {
 	const most = 3
 	paths := slices.Sorted(maps.Keys(files))

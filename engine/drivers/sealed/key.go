@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// MakeKey is the line of a shell that makes a key in the file chant.key.
+// MakeKey is a shell command that writes a new key to the file chant.key.
 const MakeKey = "(umask 077; openssl rand -hex 32 > chant.key)"
 
 // Key seals and opens files. Printing it in any way shows nothing of it.
@@ -35,8 +35,7 @@ func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
 var errNoKey = errors.New("there is no key")
 
-// derive makes one secret a use, so that what the file shows of one says nothing
-// about the other.
+// derive returns a separate secret for each use, so that the key ID in a file reveals nothing about the encryption key.
 func (k Key) derive(use string) ([]byte, error) {
 	if k.secret == nil {
 		return nil, errNoKey
@@ -69,9 +68,8 @@ func ParseKey(text []byte) (Key, error) {
 
 // Source is where a key comes from.
 type Source struct {
-	// Ref is file:PATH, env:NAME or command:LINE, of which the last is a line for
-	// a shell that prints the key. A key itself is none: whoever lists processes
-	// would read it.
+	// Ref is file:PATH, env:NAME or command:LINE, where LINE is a shell command that prints the key. It cannot be the key
+	// itself, which the process list would show.
 	Ref     string
 	Dir     string   // relative paths are below it, and a command runs in it
 	Environ []string // KEY=VALUE: what env: reads from and a command gets

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 )
 
-// OwnKey reads the key in a file, and makes it where there is none. Beside what it seals
-// it keeps that from who has copies of it, and not from who reads the directory.
+// OwnKey reads the key in a file, and generates the file if it is missing. A key stored beside the sealed files protects
+// copies of them, but not against someone who can read the directory.
 func OwnKey(path string) (Key, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -23,7 +23,8 @@ func OwnKey(path string) (Key, error) {
 	return ParseKey(text)
 }
 
-// makeKeyFile writes a key in one step, and takes another's who was first.
+// makeKeyFile creates a key file atomically and returns its content. If another process was first, it returns that one's
+// key.
 func makeKeyFile(path string) ([]byte, error) {
 	secret := make([]byte, 32)
 	if _, err := rand.Read(secret); err != nil {

@@ -78,7 +78,7 @@ func (k Key) aead() (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// open says what is wrong as exactly as it can be told without the right key.
+// open decrypts the bytes of a sealed file. Its error gives the cause as exactly as possible.
 func (k Key) open(purpose string, file []byte) ([]byte, error) {
 	line, body, _ := bytes.Cut(file, []byte("\n"))
 	h, err := parseHead(string(line))

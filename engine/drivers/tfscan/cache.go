@@ -20,8 +20,8 @@ const MaxCacheSize = 32 << 20
 // minUnused is how many entries a Cache may keep beyond those in use, however few these are.
 const minUnused = 8192
 
-// Cache has the scans of any checkouts of one repository. A scan is reused if all its reads have
-// the same answers. It is safe for concurrent use.
+// Cache has the scans of any checkouts of one repository. A scan is reused if the files and directories
+// that it read are unchanged. It is safe for concurrent use.
 //
 // A scan quotes the configuration, where somebody may have committed a password. So each entry is
 // encrypted with a key made from the request and the root's own files. That also detects damage.
@@ -48,7 +48,8 @@ func NewCache(build string, encoded []byte) *Cache {
 	return c
 }
 
-// Encode returns nil if no scan was added since its last call. It drops the least recently used entries.
+// Encode serialises the cache for NewCache, without the least recently used entries if there are too many. It returns nil
+// if no scan was added since its last call.
 func (c *Cache) Encode() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -81,13 +82,13 @@ type room struct {
 	reads          []read
 }
 
-// slot is the place of one root's scan.
+// slot is the name and the encryption key of one root's cache entry.
 type slot struct {
 	name string
 	key  cipher.AEAD
 }
 
-// get appends an entry to room.
+// get decrypts a slot's entry and appends it to room.
 func (c *Cache) get(s slot, room []byte) ([]byte, error) {
 	c.mu.Lock()
 	sealed, found := c.entries[s.name]
@@ -106,7 +107,8 @@ func (c *Cache) put(s slot, data []byte) {
 	c.changed = true
 }
 
-// slotOf depends on the root's own files, so that the two sides of a change do not evict each other.
+// slotOf derives a cache slot from the request and the root's own files, so that the scans before and after a change do
+// not evict each other.
 func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 	req.Root.Line = 0 // no scan uses it, and a new root moves the others
 	request := &t.room.request
@@ -137,7 +139,8 @@ func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 	return s, err == nil
 }
 
-// cachedScan returns nil if the cache cannot be used.
+// cachedScan returns a root's scan from the cache, scanning and storing it if needed. It returns nil if the cache cannot
+// be used.
 func (t *Tree) cachedScan(req Request) *Root {
 	if t.cache == nil || req.Environ != nil {
 		return nil

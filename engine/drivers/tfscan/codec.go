@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// entry is a scan with what it read.
+// entry is a cached scan, with the reads of the checkout that it depends on.
 type entry struct {
 	reads       []read
 	fingerprint string
@@ -27,7 +27,8 @@ func (t *Tree) decode(data []byte) entry {
 	return e
 }
 
-// appendText and cutText are codec.text for bytes, which cutText does not copy. Damage ends the input.
+// appendText and cutText encode and decode bytes as codec.text does a string. cutText does not copy them, and treats
+// damaged data as the end of the input.
 func appendText(data, text []byte) []byte {
 	return append(binary.AppendVarint(data, int64(len(text))), text...)
 }
@@ -87,7 +88,8 @@ func (c *codec) location(l *Location) { c.text(&l.backend, &l.store, &l.key) }
 
 func (c *codec) set(m *map[string]bool) { codeMap(c, m, func(bool) bool { return true }) }
 
-// number encodes n and returns it, or returns the next number. Damage ends the input.
+// number encodes n and returns it or, when decoding, returns the next number. Damaged data counts as the end of the
+// input.
 func (c *codec) number(n int) int {
 	if !c.decoding {
 		c.data = binary.AppendVarint(c.data, int64(n))

@@ -13,7 +13,8 @@ var (
 	nameFromGit = regexp.MustCompile(`(?s)basename.{0,120}--show-toplevel|--show-toplevel.{0,120}basename`)
 )
 
-// commandUse says whether a file asks git, reads the clone's name, and selects a workspace.
+// commandUse says whether the commands in a file query git, read the name of the clone's directory, and select a
+// workspace.
 type commandUse struct{ asks, name, selects bool }
 
 // findCommands searches the inputs of a root that can run programs.
@@ -41,7 +42,8 @@ func (t *Tree) commandsIn(file string) commandUse {
 	return use
 }
 
-// noteName is called with a value that a function takes apart.
+// noteName records that the root uses the name of the clone's directory if v, which a function takes apart, may be the
+// checkout's path.
 func (s *scan) noteName(v value) {
 	s.usesName = s.usesName || slices.ContainsFunc(v, func(t *term) bool { return path.Clean(t.text) == checkoutDir })
 }

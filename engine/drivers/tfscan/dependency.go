@@ -18,7 +18,7 @@ type Dependency struct {
 	All     bool
 	// HasMocks says that it has mock_outputs, and PlansOnMocks that a plan may use them.
 	HasMocks, PlansOnMocks bool
-	// Merged are the dot paths that mocks fill in silently where the state has no value.
+	// Merged are the outputs, as dotted paths, that mock_outputs fills in silently where the state has no value.
 	Merged []string
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// narrowRemoteStates scans a root again if it is not clear which state a block reads. That scan is exact: it evaluates
-// the functions and conditions whose arguments are known. Only its locations are used, because stored approvals are
-// bound to the inputs that the first scan finds.
+// narrowRemoteStates scans a root again if it is not clear which state a terraform_remote_state block reads. That scan is
+// exact: it evaluates the functions and conditions whose arguments are known. Only its state locations are used, because
+// stored approvals are bound to the inputs that the first scan finds.
 func (t *Tree) narrowRemoteStates(req Request, states []*RemoteState) {
 	unclear := func(s *RemoteState) bool { return len(s.Locations) != 1 || !s.Locations[0].Exact() }
 	if !slices.ContainsFunc(states, unclear) {
@@ -28,13 +28,14 @@ func (t *Tree) narrowRemoteStates(req Request, states []*RemoteState) {
 	}
 }
 
-// exactCall returns nil if the scan is not exact, or the result is not certain.
+// exactCall evaluates a function call in an exact scan (see narrowRemoteStates). It returns nil in other scans, or if the
+// result is not certain.
 func (m *module) exactCall(call *hclsyntax.FunctionCallExpr, name string, args []value) value {
 	if !m.exact || call.ExpandFinal || len(args) == 0 {
 		return nil
 	}
 	first, certain := args[0].certain()
-	// Other expressions may fail although a scan has a value for them.
+	// Only a regex call is known to succeed. Other expressions may fail although a scan has a value for them.
 	matches := isCallOf(call.Args[0], "regex") && len(args[0]) == 1 && (certain || args[0][0].items != nil)
 	switch {
 	case name == "can" && (matches || slices.Equal(args[0], value{failed})):

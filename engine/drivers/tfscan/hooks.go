@@ -9,7 +9,8 @@ import (
 
 var shellVariable = regexp.MustCompile(`\$(\w+|\{\w+\})`)
 
-// scanHooks adds the paths that a root's hooks name, and drops what their files could make untrue.
+// scanHooks adds the paths that a root's hooks name to its inputs. Hooks may write configuration, so the root no longer
+// counts as empty, and its state is unknown if no file declares a backend.
 func (s *scan) scanHooks(root *Root) {
 	in := s.inputs
 	if !s.req.Root.Hooks.Any() {

@@ -91,7 +91,8 @@ func (in *Inputs) add(name string, r reach) string {
 	return target
 }
 
-// require is add for a path that the root certainly uses.
+// require is add for a path that the root certainly uses. If a link takes the path out of the checkout, it records the
+// link for OutsideLinks.
 func (in *Inputs) require(name string, r reach) string {
 	target := in.add(name, r)
 	if target == "" {
@@ -141,7 +142,8 @@ func (in *Inputs) expand() {
 	}
 }
 
-// open adds the inert files below a path, and returns the other files at or below it that may be inputs.
+// open records the inert files (see subtree) below top as inputs, and returns the other files at or below top that may be
+// inputs.
 func (in *Inputs) open(top string) []string {
 	switch mode, exists := in.tree.stat(top); {
 	case !exists:

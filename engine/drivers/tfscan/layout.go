@@ -23,7 +23,8 @@ func SameCode(a, b []byte) bool {
 	return validX && validY && slices.EqualFunc(x, y, func(x, y hclsyntax.Token) bool { return x.Type == y.Type && bytes.Equal(x.Bytes, y.Bytes) })
 }
 
-// codeOf leaves out line ends too. They only separate items, so no two valid texts differ in them alone.
+// codeOf returns the tokens of a file without comments and line ends. Line ends only separate items, so no two valid
+// texts differ in them alone.
 func codeOf(text []byte) (_ hclsyntax.Tokens, valid bool) {
 	tokens, valid := tffiles.Tokens(text)
 	return slices.DeleteFunc(tokens, func(t hclsyntax.Token) bool {

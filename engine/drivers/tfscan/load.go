@@ -43,7 +43,8 @@ func (t *Tree) HasCode(dir string) (bool, error) {
 	return slices.ContainsFunc(t.commonNames(s.inputs.rootDir), IsCode), t.err
 }
 
-// Deployable returns the directories with a backend or a unit that a file is a direct part of, or generates.
+// Deployable returns the directory of a file if that has a backend or a Terragrunt unit. For a stack file, it returns the
+// units that the stack generates.
 func (t *Tree) Deployable(file string) ([]string, error) {
 	dir := path.Dir(file)
 	if path.Base(file) == StackFile {
@@ -66,7 +67,8 @@ func (t *Tree) Deployable(file string) ([]string, error) {
 	return []string{dir}, nil
 }
 
-// Deployable reports whether a directory has a state of its own, unless another one uses it.
+// Deployable reports whether the directory would have a state of its own. It may still be a module that another directory
+// uses.
 func (o *Outline) Deployable() bool {
 	if o.Unit != nil {
 		return o.Problem != "" || !o.Unit.Template && !o.Unit.Empty

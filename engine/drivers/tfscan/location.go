@@ -46,7 +46,8 @@ func (l Location) Exact() bool { return l.Resolved() && !strings.Contains(l.stor
 // bucket names contain account IDs.
 func (l Location) Resolved() bool { return !strings.Contains(l.backend+l.key, wild) }
 
-// InAnyStore is equal for two resolved locations that may be the same state.
+// InAnyStore returns l without its store, such as the bucket. The result is equal for two resolved locations that may be
+// the same state.
 func (l Location) InAnyStore() Location { return Location{l.backend, wild, l.key} }
 
 // MayBe reports whether two locations can be the same state.

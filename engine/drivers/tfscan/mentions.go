@@ -67,7 +67,8 @@ func (in *Inputs) addText(s string, use usage, dir string) {
 	}
 }
 
-// withoutOwnPath makes the root's absolute path relative, if it has a character that ends a mention.
+// withoutOwnPath replaces the root's absolute path in s with a relative one, if the path has a character at which the
+// search for paths would cut it.
 func (in *Inputs) withoutOwnPath(s string) string {
 	for dir := in.rootDir; strings.Contains(s, checkoutDir) && !onlyPath.MatchString(dir); dir = path.Dir(dir) {
 		s = strings.ReplaceAll(s, checkoutDir+"/"+dir, relative(in.rootDir, dir)+"/.")
@@ -75,7 +76,8 @@ func (in *Inputs) withoutOwnPath(s string) string {
 	return s
 }
 
-// reachOf leaves out documentation if a partly known path ends in another extension.
+// reachOf says whether a partly known path may match documentation files. It cannot if it ends in another kind of
+// extension.
 func reachOf(pattern string) reach {
 	end := pattern[strings.LastIndexAny(pattern, markers)+1:]
 	if ext := path.Ext(end); ext != "" && !isDoc("README"+ext) && !HasLayout(end) { // see ReadsAsData

@@ -29,7 +29,7 @@ var (
 	showUnknown  = strings.NewReplacer(wild, "*", fromEnv, "*")
 )
 
-// MayHaveBackend judges configuration by its text alone.
+// MayHaveBackend reports whether configuration text seems to declare a backend, without parsing it.
 func MayHaveBackend(text []byte) bool { return backendBlock.Match(text) }
 
 func (s *scan) needs() Needs {

@@ -43,7 +43,7 @@ type Outline struct {
 	// the maps that must have the workspace.
 	UsesWorkspace bool
 	Workspaces    []string
-	// Needs is what a plan needs besides.
+	// Needs is what a plan of the directory needs beyond its files.
 	Needs Needs
 
 	unparsedBackend bool

@@ -37,7 +37,8 @@ const maxPure = 256
 // hugeNumber matches an exponent or a width of format that would fill the memory.
 var hugeNumber = regexp.MustCompile(`^[-+\d.]+[eEpP][-+]?\d{3,}$|%[^a-zA-Z]*\d{3}`)
 
-// callPure returns nil for another function, and unless all arguments are known.
+// callPure evaluates a call of one of pureFunctions. It returns nil for any other function, or if an argument is not
+// known.
 func (m *module) callPure(name string, args []value) value {
 	f, pure := pureFunctions[name]
 	if !pure {

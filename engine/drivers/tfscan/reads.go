@@ -24,7 +24,8 @@ const (
 	readSubtree
 )
 
-// note records a read of the running scan. Whatever a Tree remembers must note its reads at every use.
+// note records that the running scan has read a path, so that the cache can tell when the scan is outdated. Methods that
+// answer from memory must call it too.
 func (t *Tree) note(kind readKind, name string) {
 	if t.reads != nil {
 		t.reads[read{kind, name}] = true

@@ -26,7 +26,7 @@ func (r *Root) HadState(changed []string, old func(file string) ([]byte, error))
 	})
 }
 
-// terraformBlocks returns their text. ok is false for JSON and for a file that does not parse.
+// terraformBlocks returns the text of a file's terraform blocks. ok is false for JSON and for a file that does not parse.
 func terraformBlocks(file string, text []byte) (blocks []byte, ok bool) {
 	text = bytes.TrimLeft(text, "\ufeff") // ranges do not count it
 	body, diags := tffiles.Parse(file, text)

@@ -48,7 +48,7 @@ func (t *Tree) isInert(file string) bool {
 	return mode&fs.ModeSymlink == 0 && len(t.mentionsIn(file)) == 0 && t.commandsIn(file) == commandUse{}
 }
 
-// answer identifies a subtree.
+// answer encodes the subtree's file names, for the fingerprint of a cached scan.
 func (s *subtree) answer() []byte {
 	return []byte(strings.Join(s.inert, "\x00") + "\x00\x00" + strings.Join(s.active, "\x00"))
 }
@@ -65,7 +65,8 @@ func (t *Tree) walk(name string, visit func(file string)) {
 	}
 }
 
-// commonNames is names without the files that need a flag, sorted.
+// commonNames returns the sorted file names of a directory, without the var and backend files that Terraform reads only
+// if a flag names them.
 func (t *Tree) commonNames(dir string) []string {
 	t.note(readList, dir)
 	names, cached := t.common[dir]

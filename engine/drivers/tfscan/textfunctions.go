@@ -9,8 +9,9 @@ import (
 // failed is the result of a call that certainly fails. Only try tells it from null.
 var failed = &term{kind: nullTerm}
 
-// exactText evaluates the functions with which code takes its workspace's name apart. It returns nil for any other
-// call. Only exact scans and the roots of rules get it, because stored approvals are bound to the inputs that other scans find.
+// exactText evaluates the functions with which code takes its workspace's name apart. It returns nil for any other call.
+// It runs only in exact scans and for roots that a rule declares, because stored approvals are bound to the inputs that
+// other scans find.
 func (m *module) exactText(name string, args []value) value {
 	if m.req.Root.Origin.Rule == "" && !m.exact || len(args) == 0 {
 		return nil
@@ -42,7 +43,7 @@ func (m *module) exactText(name string, args []value) value {
 	return textFunction(name, args)
 }
 
-// compile returns nil for an invalid expression, and when the scan's budget is spent.
+// compile compiles a regular expression. It returns nil if the expression is invalid or the scan's budget is spent.
 func (m *module) compile(expression string) *regexp.Regexp {
 	if !m.spend(1024 * stepCost) {
 		return nil

@@ -42,15 +42,15 @@ type Root struct {
 	Sensitive []string
 	// RemoteStates are those of the root and its local modules, sorted by address.
 	RemoteStates []*RemoteState
-	// Uses are the other directories whose modules or terragrunt.hcl it evaluates, sorted.
+	// Uses are the other directories whose modules or terragrunt.hcl the root evaluates, sorted.
 	Uses []string
 	// Unit is nil unless the root is a Terragrunt unit.
 	Unit *Unit
 	// Empty says that the root certainly declares no resource.
 	Empty bool
-	// UsesGit says that its code asks git about the clone, and UsesName that it reads the clone's name.
+	// UsesGit says that the root's code queries git, and UsesName that it reads the name of the clone's directory.
 	UsesGit, UsesName bool
-	// SelectsWorkspace says that one of its files has a command that does.
+	// SelectsWorkspace says that one of the root's files has a command that selects a Terraform workspace.
 	SelectsWorkspace bool
 	// OverLimit names a file that is too large or too deep to parse, and the limit. The root must not be planned.
 	OverLimit string
@@ -63,7 +63,7 @@ type Root struct {
 	backendTarget string
 }
 
-// PlacesState reports whether a change of a file can give the root another state.
+// PlacesState reports whether a change to a file can change where the root stores its state.
 func (r *Root) PlacesState(file string) bool {
 	return file == r.BackendFile || file == r.backendTarget || (r.computedState || tffiles.IsOverride(file)) && r.Inputs.Touched([]string{file})
 }
@@ -134,7 +134,7 @@ func (t *Tree) ScanAll(requests []Request) ([]*Root, error) {
 	return roots, failures.First()
 }
 
-// scanRoot drops what only a running scan needs.
+// scanRoot scans a root without the cache, and frees the data that only a running scan needs.
 func (t *Tree) scanRoot(req Request) *Root {
 	root, _ := t.scan(req)
 	root.Inputs.pending, root.Inputs.parsed = nil, nil
@@ -196,7 +196,8 @@ func (s *scan) run() *Root {
 	if matched := req.Root.Origin.Path; matched != "" && root.Unit.generated() == nil {
 		in.add(path.Join(req.ProjectDir, matched), withoutDocs)
 	}
-	// Approvals of explicit roots are bound to hashes that include those files.
+	// Roots that are declared by name keep the var files of other roots as inputs, because their approvals are bound to
+	// hashes that include those files.
 	in.ownVarFiles = req.Root.Origin.Rule != "" && root.Unit == nil
 	root.Uses = s.uses()
 	s.scanHooks(root)
@@ -241,7 +242,7 @@ type scan struct {
 
 	overLimit string
 
-	// These are for needs.
+	// These collect the root's Needs.
 	found    Needs
 	profiles value
 	varFiles []string

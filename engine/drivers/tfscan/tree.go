@@ -48,7 +48,8 @@ func NewTree(checkout fs.FS) *Tree {
 	}
 }
 
-// Known spares a Tree work. Any part may be missing.
+// Known is what the caller has already read of a checkout, so that a Tree need not read it again. Any part may be
+// missing.
 type Known struct {
 	// Dirs has the type of each entry of a directory, and Files the content of a regular file, by
 	// path without links.
@@ -57,7 +58,7 @@ type Known struct {
 	Scans *Cache
 }
 
-// Tree is NewTree with what is known.
+// Tree is NewTree for a checkout of which k has a part.
 func (k Known) Tree(checkout fs.FS) *Tree {
 	t := NewTree(checkout)
 	if k.Dirs != nil {
@@ -120,7 +121,7 @@ func (t *Tree) names(dir string) []string {
 	return names
 }
 
-// stat follows no link.
+// stat returns the type of a path without following links.
 func (t *Tree) stat(name string) (mode fs.FileMode, exists bool) {
 	t.note(readType, name)
 	return t.typeOf(name)

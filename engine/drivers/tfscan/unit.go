@@ -52,7 +52,7 @@ type Unit struct {
 	Problem string
 }
 
-// generated returns the stack of a unit, which may be nil.
+// generated returns the stack that generates the unit, or nil. u may be nil.
 func (u *Unit) generated() *Stack {
 	if u == nil {
 		return nil
@@ -240,7 +240,7 @@ func isOpen(t *term) bool {
 	return false
 }
 
-// markStates counts every output as used of the dependencies that a setting has as a whole.
+// markStates finds each dependency that v contains as a whole, and counts all of its outputs as used.
 func markStates(v value, seen map[*term]bool) {
 	for due := slices.Clone(v); len(due) > 0; {
 		t := due[0]

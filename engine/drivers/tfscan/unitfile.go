@@ -93,7 +93,7 @@ func (m *module) setting(name string) value {
 	return m.argument(m.unit.top, name)
 }
 
-// exposed is what other files see of this one.
+// exposed returns the file's locals, dependencies and settings, as other Terragrunt files see them.
 func (m *module) exposed() value {
 	locals, dependencies := &term{kind: mapTerm, items: map[string]value{}}, &term{kind: mapTerm, items: map[string]value{}}
 	declared := m.config.find("locals", "")
