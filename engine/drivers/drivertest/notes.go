@@ -1,5 +1,5 @@
-// Package drivertest is what every capability is held to, and a small capability of
-// its own to hold to it first. Only tests use it.
+// Package drivertest has the checks that the driver of every step kind must pass, and a small driver on which those
+// checks are tested. Only tests use it.
 package drivertest
 
 import (
@@ -17,9 +17,8 @@ import (
 // Kind is the step kind of Notes.
 const Kind = "drivertest-apply"
 
-// Notes is a capability that keeps one note for each variable of a step. It previews
-// and forms no groups. The value is what it keeps now, by member and note; a note
-// named "key" is replaced where others are updated.
+// Notes is a driver that stores one value, a note, for each variable of a step. It previews, and forms no groups. The map
+// has the stored values by member and name. A change replaces the note named "key", and updates any other.
 type Notes map[string]map[string]digest.Value
 
 // Plan compares the variables with what is kept.
@@ -46,7 +45,7 @@ func (n Notes) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.P
 	return p, err
 }
 
-// change is what becomes of one note.
+// change returns the planned change of one note.
 func change(name string, before, after digest.Value) changeset.Entry {
 	e := changeset.Entry{Lexicon: "drivertest", Planner: "notes", Address: "note." + name, Type: "note", Name: name, Attributes: []changeset.Attribute{}}
 	text := changeset.Attribute{Path: "text", Before: before, After: after}
@@ -69,7 +68,7 @@ func change(name string, before, after digest.Value) changeset.Entry {
 	return e
 }
 
-// Preview plans with the stand-ins as values. It knows whole variables only.
+// Preview plans with stand-ins for the unresolved inputs. Each input must be a whole variable.
 func (n Notes) Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
 	vars := maps.Clone(t.Vars)
 	if vars == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Planner is the part of a capability that makes the plan with the real values.
+// Planner is the part of a driver that plans a step with the real values of its inputs.
 type Planner interface {
 	Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error)
 }
@@ -27,23 +27,22 @@ type Previewer interface {
 	Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, sink engine.Sink) (cover.PlanShape, error)
 }
 
-// Shapes holds a capability to what a run relies on when it spares a previewed member
-// its round: the shape covers the plan with the real values, and no plan that does
-// anything else.
+// Shapes checks a driver's previews. A preview's shape is a plan with some values still unknown, which is approved in
+// place of a later round. So it must cover the plan with the real values, and no plan that does anything else.
 type Shapes struct {
 	Planner   Planner
 	Previewer Previewer
-	// Target is the same member each time, with files and a run directory of its own,
-	// whose step has these variables.
+	// Target returns the member with these variables. It is the same member each time, with fresh files and a run
+	// directory of its own.
 	Target func(vars map[string]digest.Value) engine.Target
-	// Known are the variables that have a value before, and Later those that come from
-	// elsewhere, with what they turn out to be. A change writes each of them.
+	// Known are the variables that have a value at the preview. Later are the unresolved ones, with the values that they
+	// get afterwards. The plan must write each of them.
 	Known, Later map[string]digest.Value
-	// Moved is Known with one other value.
+	// Moved is Known with one value changed.
 	Moved map[string]digest.Value
 }
 
-// Check fails the test for everything that is not as it has to be.
+// Check fails the test for each of Problems.
 func (s Shapes) Check(t *testing.T) {
 	t.Helper()
 	problems, err := s.Problems(t.Context())
@@ -55,8 +54,7 @@ func (s Shapes) Check(t *testing.T) {
 	}
 }
 
-// Problems says what is not as it has to be. The error is a plan that could not be
-// made.
+// Problems lists the checks that the driver fails. The error is for a plan that could not be made.
 func (s Shapes) Problems(ctx context.Context) ([]string, error) {
 	const one, two = "chant-unknown-5f3a09c1", "chant-unknown-other-77e2"
 	shape, err1 := s.preview(ctx, one)
@@ -83,8 +81,8 @@ func (s Shapes) Problems(ctx context.Context) ([]string, error) {
 	return problems, nil
 }
 
-// bound: what is approved is the shape, which tells nothing of the stand-ins and is
-// the same for any.
+// bound returns the problems that make a shape unfit for approval: it shows a stand-in, differs from again, which had
+// other stand-ins, or has no digest.
 func bound(shape, again cover.PlanShape, standIn string) []string {
 	var problems []string
 	text, err := json.Marshal(shape)
@@ -143,7 +141,7 @@ func others(plan changeset.Part) map[string]changeset.Part {
 	}
 }
 
-// plan plans with every value there.
+// plan makes the real plan, in which every variable has its value.
 func (s Shapes) plan(ctx context.Context, known map[string]digest.Value) (changeset.Part, error) {
 	vars := maps.Clone(known)
 	maps.Copy(vars, s.Later)

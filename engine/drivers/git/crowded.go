@@ -14,7 +14,7 @@ import (
 // git fetch parses the object of every local ref, even if it brings nothing, and git push that of every
 // ref that the remote lists. With a tag for each merge, that soon costs more than the rest of a run.
 
-// manyRefs is roughly the number of refs from which avoiding that work pays.
+// manyRefs is roughly the number of refs from which it pays to keep git from parsing them all.
 const manyRefs = 256
 
 // hasManyRefs reports whether the clone has at least about manyRefs refs.

@@ -79,7 +79,8 @@ func (p *pusher) trackingMoves(ctx context.Context, moves []Move) (tracking []Mo
 	return tracking
 }
 
-// pushRequest returns the commands and the pack of a push, unless it needs git.
+// pushRequest returns the request body of a push: its commands and its pack. possible is false if only git can make the
+// push.
 func (p *pusher) pushRequest(ctx context.Context, moves []Move, option string) (request []byte, possible bool) {
 	offered := p.http.capabilities(ctx)
 	wanted := []string{"report-status"}
@@ -157,7 +158,8 @@ func (h *httpRemote) askCapabilities(ctx context.Context) []string {
 
 var errNoReport = errors.New("the remote did not report the result of the push")
 
-// postPush returns an error if the result is not known.
+// postPush sends a push and reports whether the remote accepted every move. It returns an error only if the result is not
+// known.
 func (h *httpRemote) postPush(ctx context.Context, request []byte, moves []Move) (accepted bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, directTimeout)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 //
 // The push still moves the clone's tracking ref, because a loose ref replaces a packed one.
 func (r *repository) withoutPackedRefs(outbox string, moves []Move) []string {
-	// Git could not delete a packed tracking ref. Leases have none.
+	// From an outbox, git could not delete a packed tracking ref. Leases, in refs/chant, have no tracking refs.
 	deletesTracked := slices.ContainsFunc(moves, func(m Move) bool { return m.New == "" && !strings.HasPrefix(m.Ref, "refs/chant/") })
 	// Conditional includes and some extensions depend on the git directory. A relative remote depends on the top.
 	if deletesTracked || !r.atTop || hasSetting(r.config, "includeif.", "") || hasSetting(r.config, "extensions.", "") {

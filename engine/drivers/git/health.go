@@ -46,7 +46,8 @@ func (h *health) observe(res exec.Result) {
 	}
 }
 
-// fetched counts the result of a fetch. If cloning again has failed, it adds the reason to the error.
+// fetched counts consecutive failed fetches and returns err. If the attempt to clone again has failed too, it adds that
+// reason.
 func (h *health) fetched(err error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

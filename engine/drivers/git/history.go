@@ -95,8 +95,7 @@ func (h *history) isRecentAncestor(ctx context.Context, a, b string) bool {
 type Walk struct {
 	// Since leaves out commits with an earlier committer time, to the second. The walk continues past them.
 	Since time.Time
-	// Stop leaves out what Stop reaches. When Stop is on the line, the last
-	// commit's Parent is Stop.
+	// Stop is a commit that is left out with its ancestors. If it is a first parent, the last commit's Parent is Stop.
 	Stop string
 	Max  int // number of commits, 0 for no bound
 }

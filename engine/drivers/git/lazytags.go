@@ -29,7 +29,8 @@ func (d *deferredTags) leftOut() {
 	d.current = map[string]bool{}
 }
 
-// outdated returns the refs that may have changed on the remote. Pass as to [deferredTags.fetched].
+// outdated returns the refs that may have changed on the remote. as numbers the latest fetch that left the tags out; pass
+// it to [deferredTags.fetched].
 func (d *deferredTags) outdated(refs []string) (_ []string, as int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -50,7 +51,7 @@ func (d *deferredTags) fetched(refs []string, as int) {
 	}
 }
 
-// deferTags returns the refspecs to fetch now.
+// deferTags returns the refspecs to fetch now. It leaves out the ci tags if they can be updated when they are read.
 func (f *fetcher) deferTags(refspecs []string) []string {
 	if len(refspecs) == 1 || !slices.Contains(refspecs, ciTagRefspec) || !f.http.canList() || !f.repo.hasManyRefs() {
 		return refspecs

@@ -52,7 +52,8 @@ func (c *Clone) Line(ctx context.Context, tip string) ([]Commit, error) {
 // maxNewer is how many commits are read one by one to reach a cached history.
 const maxNewer = 8 * nearby
 
-// extend returns newer followed by the cached history that starts at from. from must be near the tip of one.
+// extend returns the commits newer, followed by the cached history from the commit from. found is false unless from is
+// near the tip of a cached history.
 func (l *lineCache) extend(newer []Commit, from string) (_ []Commit, found bool) {
 	for i, line := range l.lines {
 		at := slices.IndexFunc(line[:min(len(line), maxNewer)], func(c Commit) bool { return c.SHA == from })

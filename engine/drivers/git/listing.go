@@ -39,7 +39,7 @@ type remoteRefs struct {
 	off   bool // the remote does not speak version 2
 }
 
-// listing has the remote's lines for one refspec.
+// listing is what ls-refs returned for one refspec: a line for each of the remote's refs.
 type listing struct {
 	// known is false if the refspec was fetched, but the remote's refs at that time are not known.
 	known bool
@@ -156,7 +156,8 @@ func (rs *refStore) mayPrune(ctx context.Context, spec, lines string) bool {
 
 func isPattern(spec string) bool { return strings.HasSuffix(spec, "*") }
 
-// recall restores the forgotten listing of each refspec whose local refs match the remote's.
+// recall fills in each unknown listing of before with the remote's answer, if the refspec's local refs already match
+// that.
 func (f *fetcher) recall(ctx context.Context, refspecs []string, before []listing, a answer) {
 	for i, spec := range refspecs {
 		if a.now != nil && !before[i].known && f.refs.holds(ctx, spec, a.now[i].lines) {

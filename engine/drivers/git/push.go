@@ -70,7 +70,7 @@ func (p *pusher) push(ctx context.Context, moves []Move, option string, settings
 	}
 	stderr := string(res.Stderr)
 	if reason, refused := rejection(string(res.Stdout)); refused {
-		// A branch "chant" blocks "chant/lifecycle" with the words of a lost race, but no retry helps.
+		// If a branch "chant" blocks "chant/lifecycle", git's error reads like a lost race, but no retry helps.
 		stale := isStale(reason) && !hasAny(reason+stderr, "exists; cannot create")
 		return &Rejected{Ref: ref, Reason: printable(reason), Stale: stale, Remote: remoteLines(stderr)}
 	}

@@ -26,7 +26,7 @@ func (r *repository) locate(ctx context.Context) error {
 		return err
 	}
 	r.config = config
-	// The name of the file is relative to the top of the checkout, which dir usually is.
+	// file, the path of the repository's configuration, is relative to the top of the checkout, which dir usually is.
 	if (file == "config" || file == ".git/config") && !hasSetting(config, "extensions.objectformat", "") {
 		dir, absErr := filepath.Abs(r.cmd.dir)
 		dir, linkErr := filepath.EvalSymlinks(dir)

@@ -59,7 +59,7 @@ func (c *Clone) Rewrite(ctx context.Context, ref string, r Rewriter) (string, er
 	return tip, c.MoveRefs(ctx, Move{Ref: scratch, Old: tip})
 }
 
-// rewriteFile takes and returns the line "M MODE ID PATH".
+// rewriteFile rewrites the file in a fast-export line "M MODE ID PATH", and returns the line with the new blob's ID.
 func (s *objectStore) rewriteFile(ctx context.Context, line string, r Rewriter) (string, error) {
 	fields := strings.SplitN(line, " ", 4)
 	if len(fields) < 4 || fields[1] == modeGitlink {

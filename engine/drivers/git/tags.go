@@ -26,7 +26,7 @@ func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
 	return c.objects.readTags(ctx, refs)
 }
 
-// Tags returns those of some ci tags that are here, sorted by name. Call [Clone.UpdateTags] first.
+// Tags returns those of the named ci tags that the clone has, sorted by name. Call [Clone.UpdateTags] first.
 func (c *Clone) Tags(ctx context.Context, names ...string) ([]TagRef, error) {
 	objects, err := c.refs.namedRefs(ctx, tagRefs(names))
 	if err != nil {

@@ -102,7 +102,8 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 	return base, secrets, nil
 }
 
-// decide looks for the checkout's own credentials. Those in .netrc take precedence without a check.
+// decide says which commands need the forge token, by looking for the checkout's own credentials. It need not check
+// .netrc, which takes precedence anyway.
 func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
 	repo := t.checkout
 	address, err := repo.pushAddress(ctx)

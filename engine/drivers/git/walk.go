@@ -11,8 +11,8 @@ import (
 // maxParsed bounds the commits, and the tags, that a clone holds in memory.
 const maxParsed = 1 << 15
 
-// walk is FirstParents without a process, for commit IDs. It reports false if git log must
-// answer: too many commits are new, or w.Stop is not on the line.
+// walk is FirstParents without a process, for commit IDs. It reports false if git log must answer: too many commits are
+// new, or w.Stop is not a first parent.
 func (h *history) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok bool) {
 	if h.repo.grafted() {
 		return nil, false
@@ -53,8 +53,8 @@ func (c *Clone) Merged(ctx context.Context, line []Commit) ([]string, error) {
 	return merged, err
 }
 
-// walkMerged is Merged without a process. It reports false if git log must answer:
-// too many commits are new, or a branch does not start on the line.
+// walkMerged is Merged without a process. It reports false if git log must answer: too many commits are new, or a branch
+// does not start at a commit of line.
 func (h *history) walkMerged(ctx context.Context, line []Commit) (merged []string, ok bool) {
 	if len(line) == 0 {
 		return nil, true

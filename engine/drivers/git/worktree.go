@@ -206,7 +206,7 @@ func (x *export) writeLink(v *conversation, e TreeEntry, size int64) error {
 	return x.root.Symlink(confined(e.Path, string(target[:size])), e.Path)
 }
 
-// confined returns the target that a link is written with.
+// confined returns the target to write for a link: to, or OutsideLink if that leaves the worktree.
 func confined(link, to string) string {
 	if path.IsAbs(to) || leavesRoot(path.Dir(link), to) {
 		return OutsideLink

@@ -9,8 +9,8 @@ import (
 
 const offlineVar = "TEST_OFFLINE"
 
-// RanOffline runs a top-level test again in a network namespace with only loopback, where a cloud's client can
-// reach nothing else. There it returns false.
+// RanOffline runs a top-level test again in a network namespace with only loopback, where a cloud's client can reach
+// nothing else. It returns true after that run, and false inside it.
 func RanOffline(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(offlineVar) != "" {

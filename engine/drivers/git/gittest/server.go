@@ -101,8 +101,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 	})
 }
 
-// whole is the request with its length known: CGI has no chunked bodies, which
-// git sends for a large push.
+// whole buffers a chunked request body, which git sends for a large push, because CGI needs its length.
 func whole(r *http.Request) *http.Request {
 	if r.ContentLength >= 0 {
 		return r

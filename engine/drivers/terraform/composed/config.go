@@ -145,7 +145,8 @@ func declared(variables map[string]Parsing, name string) bool {
 // attribute returns an argument of a block, or nil.
 func attribute(b *hcl.Block, name string) hcl.Expression { return tffiles.Argument(b.Body, name) }
 
-// isTrue returns true for an expression that it cannot read, so that a value is hidden when in doubt.
+// isTrue evaluates a boolean argument such as sensitive. An expression that it cannot read counts as true, so that a
+// value is hidden when in doubt.
 func isTrue(e hcl.Expression) bool {
 	if e == nil {
 		return false

@@ -23,7 +23,7 @@ const (
 	maxBranches = 25_000 // opening brackets and operators of a top-level item
 )
 
-// overLimit marks a diagnostic.
+// overLimit marks a diagnostic as being about a limit, and not a syntax error.
 type overLimit struct{}
 
 func exceeded(name string, line int, format string, args ...any) hcl.Diagnostics {
@@ -71,8 +71,9 @@ func tooDeep(name string, line int) hcl.Diagnostics {
 
 type lexer func(text []byte, name string, start hcl.Pos) (hclsyntax.Tokens, hcl.Diagnostics)
 
-// checkNative measures the bytes first, because lexing needs memory, and few files come near a limit.
-// lines says that the text is a file, whose items end with their lines.
+// checkNative returns an error if a text in native syntax exceeds a limit. It estimates from the bytes first, because
+// lexing needs memory and few files come near a limit. lines says that the text is a file, whose items end with their
+// lines.
 func checkNative(name string, text []byte, lex lexer, lines bool) hcl.Diagnostics {
 	if len(text) > maxBytes {
 		return tooLarge(name)
@@ -102,7 +103,8 @@ func checkNative(name string, text []byte, lex lexer, lines bool) hcl.Diagnostic
 	return checkRuns(name, text, cuts)
 }
 
-// checkRuns parses a long file in parts. If no part has an error, the whole is as deep as it looks.
+// checkRuns parses a long file in parts, divided at cuts, and returns the first syntax error. Without an error, the
+// parser nests no deeper than the text does.
 func checkRuns(name string, text []byte, cuts []hcl.Pos) hcl.Diagnostics {
 	if len(cuts) == 0 {
 		return nil

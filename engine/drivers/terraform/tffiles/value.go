@@ -58,7 +58,8 @@ func literalSize(v cty.Value) float64 {
 	return valueSize
 }
 
-// measure takes the largest item that a loop around e may bind.
+// measure returns an upper bound of an expression's value and of the work to compute it. item is the largest value that a
+// loop around e may bind.
 func measure(e hclsyntax.Expression, item extent) extent {
 	sum := func(item extent, parts ...hclsyntax.Expression) extent {
 		total := extent{size: valueSize}

@@ -128,7 +128,7 @@ func (b *Backend) Workspaces(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// listedWorkspace leaves out the warnings around the list.
+// listedWorkspace matches a name in the output of workspace list, and not the warnings around the list.
 var listedWorkspace = regexp.MustCompile(`(?m)^[* ] (\S+)\s*$`)
 
 // EmptyBackendFile is an override file. Its name sorts last, so that it wins over the root's own.

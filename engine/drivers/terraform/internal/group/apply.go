@@ -240,8 +240,8 @@ func notStarted(p engine.PlannedGroup, why string) engine.GroupOutcome {
 	return out
 }
 
-// pullAll pulls the locked states into a new journal record. If one has changed since the plan, moved is the
-// message that says so.
+// pullAll pulls the locked states into a new journal record. If a state has changed since the plan, moved is the message
+// that says so.
 func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j record, moved string, err error) {
 	j = record{Group: grp.t.Group, RunDir: grp.t.RunDir, Memo: grp.t.Memo, Members: make([]memberRecord, len(grp.members))}
 	all := make([]*surveyed, len(grp.members))

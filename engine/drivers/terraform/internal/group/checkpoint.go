@@ -27,7 +27,7 @@ type checkpoints struct {
 // keepCheckpoints stores the members' states while the apply runs, so that they survive the loss of this machine.
 // It changes j until stop has returned.
 func (grp *group) keepCheckpoints(ctx context.Context, j *record) (stop func()) {
-	// Applies may have every slot for hours.
+	// Checkpoints do not wait for a slot of the pool, because applies may hold every slot for hours.
 	ctx = exec.Unlimited(context.WithoutCancel(ctx))
 	ending := make(chan struct{})
 	ended := make(chan struct{})
@@ -49,7 +49,8 @@ func (grp *group) keepCheckpoints(ctx context.Context, j *record) (stop func()) 
 	}
 }
 
-// checkpoint stores each part that has changed. sent has, by member, the hash of the last one that was stored.
+// checkpoint pushes each member's part of the joined state that has changed. sent has, by member, the hash of the last
+// part that was pushed.
 func (grp *group) checkpoint(ctx context.Context, j *record, sent map[string]string) {
 	joined, err := grp.readState()
 	if err != nil { // Terraform may be writing it
@@ -121,8 +122,8 @@ func (m *memberRecord) mayHave(now digest.Value) bool {
 	return err == nil && digest.Same(before, after)
 }
 
-// following returns a part with a lineage and a serial that let it replace a checkpoint. now is absent if the
-// backend could not be read.
+// following returns a member's part of the state with a lineage and a serial that let it replace a checkpoint. now is the
+// state in the backend, and is absent if that could not be read.
 func (m *memberRecord) following(now, part digest.Value) digest.Value {
 	if m.Sent.Count == 0 {
 		return part

@@ -186,7 +186,7 @@ func (j journal) read() (content record, begun bool, err error) {
 	return content, true, nil
 }
 
-// UnsettledIn reports whether any run directory in dir is unsettled.
+// UnsettledIn reports whether a run directory in dir may hold the only copy of a member's state.
 func UnsettledIn(dir string) bool {
 	runs, _ := os.ReadDir(dir) // the caller cannot delete what it cannot list
 	return slices.ContainsFunc(runs, func(e fs.DirEntry) bool { return unsettled(filepath.Join(dir, e.Name())) })

@@ -34,8 +34,8 @@ import (
 // rootFile is the generated root in its directory, and kept in a run directory.
 const rootFile = "main.tf"
 
-// PlanGroup implements engine.Grouper. A member that cannot be in the group is a fallback, not an error. If the
-// group's plan fails, every member is one, so that its own plan shows the error.
+// PlanGroup implements engine.Grouper. A member that cannot be in the group is returned as a fallback, to be planned
+// alone. If the group's plan fails, every member falls back, so that its own plan shows the error.
 func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engine.Sink) (engine.PlannedGroup, error) {
 	grp, err := g.open(ctx, t, "", sink)
 	if err != nil {
@@ -92,7 +92,7 @@ func (grp *group) misfit(m *member) *engine.GroupFallback {
 	return nil
 }
 
-// dissolve returns f for its member, or for every member if it names none.
+// dissolve returns the fallback f for the member that it names, or a copy for every member if it names none.
 func (grp *group) dissolve(f engine.GroupFallback) []engine.GroupFallback {
 	f.Reason = grp.withMemberNames(f.Reason)
 	if f.Member != "" {

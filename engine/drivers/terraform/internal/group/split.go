@@ -248,7 +248,7 @@ func (grp *group) store(ctx context.Context, m *member, own *memberRecord, part 
 	return grp.saveUnpushed(m, part, err)
 }
 
-// outcomeFile holds how a group ended once every part is stored or kept.
+// outcomeFile holds a group's outcome once every member's state is pushed or saved in a file.
 const outcomeFile = "outcome.json"
 
 // finish saves the outcome, without its outputs, and removes the journal. A short journal stays if a state is

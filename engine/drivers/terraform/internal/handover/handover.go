@@ -82,7 +82,7 @@ const (
 	tmpFiles     = "tmp-files"  // written by the plan in the temporary directory
 )
 
-// Listings are the files of the checkout and of the temporary directory.
+// Listings record the files of the checkout and of the temporary directory before a plan, to find what it writes.
 type Listings struct{ tree, tmp snapshot.Listing }
 
 // protectedIn returns a test for the paths that a plan may not change for its apply:

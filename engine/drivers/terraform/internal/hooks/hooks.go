@@ -45,7 +45,7 @@ func Run(ctx context.Context, tf *sandbox.Runner, saved engine.Planned, unit boo
 		return nil, failed
 	}
 	if failed == nil && before.root.Backend != "" && before.root.BackendText != after.root.BackendText {
-		// Ordering and the checks for shared states rely on the committed block.
+		// The order of roots, and the checks that two roots share no state, rely on the committed backend block.
 		failed = fmt.Errorf(`%s changed the committed backend; set its values with "backendConfig", or remove the block and let the hook write all of it`, layout.HooksField)
 	}
 	if err := cmp.Or(failed, err, unreadable); err != nil {
@@ -79,7 +79,7 @@ const HooksRunAlone = "it has hooks, which could change the files of the other m
 // hookRunner runs the hooks of one root.
 type hookRunner struct{ tf *sandbox.Runner }
 
-// runHookCommands stops at the first failure. Its error and log may hold decrypted values.
+// runHookCommands runs the beforeInit commands until one fails. Its error and log may hold decrypted values.
 func (h hookRunner) runHookCommands(ctx context.Context, log *strings.Builder) error {
 	for i, script := range h.tf.Target.Root.Hooks.BeforeInit {
 		name := fmt.Sprintf("%s[%d]", layout.HooksField, i)

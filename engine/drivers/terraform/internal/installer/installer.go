@@ -22,7 +22,7 @@ type Config struct {
 	SmallSchema int
 }
 
-// New also makes the runner install the proxies that each of its commands asks for.
+// New returns the installer of a runner's root. It also makes the runner install the proxies that each command asks for.
 func New(cfg Config, tf *sandbox.Runner) *Installer {
 	in := &Installer{Config: cfg, tf: tf}
 	tf.InstallProxies = in.useProxies
@@ -40,7 +40,7 @@ type Installer struct {
 	Committed providers.Lock
 	// LockText is the working copy of the lock file.
 	LockText []byte
-	// Types are those that the proxies of the saved plan had.
+	// Types are the resource types and data sources in the schemas that the saved plan's proxies served.
 	Types UsedTypes
 
 	linked  providers.Packages // the cached packages that the directory may use

@@ -9,13 +9,13 @@ import (
 	"github.com/hashicorp/hcl/v2"
 )
 
-// node is a part of an object.
+// node is a named object of the configuration, such as a resource or a local, or a part of its value.
 type node struct {
 	name
 
 	// path selects the part. A shorter one selects more, so cutting it is safe.
 	path [maxPath]string
-	// locates is as in reference.
+	// locates is set if the value only says where to read something; see reference.
 	locates bool
 }
 
@@ -34,7 +34,7 @@ func (n node) steps() []string {
 	return n.path[:]
 }
 
-// attribute returns the one that is selected of a block, or "" for all of them.
+// attribute returns the attribute of a block that the node selects, or "" for all of them.
 func (n node) attribute() string {
 	if n.path[0] == every {
 		return ""
@@ -88,7 +88,8 @@ func providersOf(b *block) (all []node) {
 	return all
 }
 
-// sourcesInBlock assumes that a provider computes an attribute from all that it is given, unless an argument sets it.
+// sourcesInBlock returns the nodes that an attribute of a block is made of. Unless an argument sets the attribute, it
+// assumes that the provider computes it from all arguments.
 func (c *Config) sourcesInBlock(b *block, n node) []node {
 	set, isSet := b.arguments[n.attribute()]
 	switch {
@@ -122,7 +123,8 @@ func (c *Config) resolveAll(in *block, refs []reference, locates bool) (all []no
 	return all
 }
 
-// resolve returns the nodes that a reference names. An iterator names none, because its collection counts with it.
+// resolve returns the nodes that a reference names. It returns none for a loop's iterator, because the loop's collection
+// is counted as a source already.
 func (c *Config) resolve(in *block, steps []string, locates bool) []node {
 	switch kind := steps[0]; {
 	case kind == "self":
@@ -143,7 +145,7 @@ func (c *Config) resolve(in *block, steps []string, locates bool) []node {
 	return c.resolveBlock(in.module, steps, 2, locates)
 }
 
-// resolveBlock takes the first few steps as the block's name.
+// resolveBlock resolves a reference whose first length steps name a block, such as data.TYPE.NAME.
 func (c *Config) resolveBlock(module string, steps []string, length int, locates bool) []node {
 	length = min(length, len(steps))
 	b := c.blocks[name{module, strings.Join(steps[:length], ".")}]
@@ -200,13 +202,13 @@ type Derived struct {
 	marked map[node]bool
 }
 
-// Derived follows the inputs for which from is true.
+// Derived tracks which values may derive from the inputs for which from is true.
 func (c *Config) Derived(from func(Input) bool) *Derived {
 	return &Derived{config: c, from: from, seen: map[node]bool{}, users: map[node][]node{}, marked: map[node]bool{}}
 }
 
-// Attribute answers for an attribute of a resource, a data source or an action. The address has no instance keys.
-// An undeclared resource derives from nothing, but an undeclared data source may.
+// Attribute reports whether an attribute of a resource, a data source or an action may derive from the inputs. The
+// address has no instance keys. An undeclared resource derives from nothing, but an undeclared data source may.
 func (d *Derived) Attribute(address, attribute string) bool {
 	n := nameOf(address)
 	if d.config.blocks[n] == nil {
@@ -226,9 +228,10 @@ func (d *Derived) Sets(address, attribute string) bool {
 }
 
 // Output answers for an output of the root module.
+// It reports whether that output may derive from the inputs.
 func (d *Derived) Output(output string) bool { return d.has(node{object: "output." + output}) }
 
-// Keys answers for the for_each keys in the addresses of a resource, including those of the modules around it.
+// Keys reports whether a for_each key of a resource, or of a module around it, may derive from the inputs.
 func (d *Derived) Keys(address string) bool {
 	n := nameOf(address)
 	var sources []node
@@ -242,7 +245,7 @@ func (d *Derived) Keys(address string) bool {
 	return slices.ContainsFunc(sources, d.has)
 }
 
-// Any answers for all blocks, imports and outputs of the root together.
+// Any reports whether any block, import or output of the root may derive from the inputs.
 func (d *Derived) Any() bool {
 	if d.Imports() || slices.ContainsFunc(d.config.outputs[""], d.Output) {
 		return true
@@ -256,7 +259,7 @@ func (d *Derived) Any() bool {
 	return false
 }
 
-// Imports answers for the IDs of all import blocks together.
+// Imports reports whether the ID of any import block may derive from the inputs.
 func (d *Derived) Imports() bool { return d.has(node{name: imports}) }
 
 func (d *Derived) has(start node) bool {
@@ -287,8 +290,8 @@ type Sink struct {
 	Inputs             []Input
 }
 
-// Sinks returns all of a root. What a plan shows of a resource ends the search, so isOpen must report whether
-// an attribute, or with "" any attribute, is known only after the apply.
+// Sinks returns every Sink of a root, with the inputs that reach it. The search stops at an attribute whose value the
+// plan shows, so isOpen must report whether an attribute, or with "" any attribute, is known only after the apply.
 func (c *Config) Sinks(isOpen func(address, attribute string) bool) (sinks []Sink) {
 	byAddress := func(a, b *block) int { return cmp.Compare(a.address(), b.address()) }
 	for _, b := range slices.SortedFunc(maps.Values(c.blocks), byAddress) {

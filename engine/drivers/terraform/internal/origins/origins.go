@@ -27,7 +27,7 @@ type Config struct {
 	values map[name][]definition
 	blocks map[name]*block
 	calls  map[name]*block
-	// outputs lists those of each module.
+	// outputs lists the names of each module's outputs.
 	outputs map[string][]string
 	// complete is false if some configuration could not be read.
 	complete bool
@@ -49,7 +49,7 @@ type block struct {
 
 	repeated bool
 	forEach  []hcl.Expression
-	// arguments are by their own name, or by that of the outermost block around them.
+	// arguments has the block's expressions by argument name. Those in a nested block are under the outermost one's name.
 	arguments map[string][]hcl.Expression
 	// provisioners has the expressions of provisioners and connections.
 	provisioners []hcl.Expression
@@ -239,7 +239,7 @@ func parent(key string) name {
 	return name{key[:max(at, 0)], key[at+1:]}
 }
 
-// address returns that of an object, without instance keys.
+// address returns the object's Terraform address, without instance keys.
 func (n name) address() string {
 	if n.module == "" {
 		return n.object

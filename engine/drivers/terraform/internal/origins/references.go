@@ -136,7 +136,8 @@ func locating(all []reference) []reference {
 	return all
 }
 
-// inFor leaves out the loop's variables, which are parts of its collection.
+// inFor returns the references in a for expression, except those to the loop's own variables, which are parts of its
+// collection.
 func inFor(e *hclsyntax.ForExpr) []reference {
 	isOwn := func(r reference) bool { return r.steps[0] == e.KeyVar || r.steps[0] == e.ValVar }
 	return append(inAll(e.CollExpr), slices.DeleteFunc(inAll(e.KeyExpr, e.ValExpr, e.CondExpr), isOwn)...)

@@ -2,5 +2,6 @@ package overlay
 
 import "strings"
 
-// WithoutCopies replaces the name of a block's copy with that of the block, for a message to the user.
+// WithoutCopies removes Suffix from a message to the user, so that it names the user's terraform_remote_state block and
+// not chant's copy of it.
 func WithoutCopies(text string) string { return strings.ReplaceAll(text, Suffix, "") }

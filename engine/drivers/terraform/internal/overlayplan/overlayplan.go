@@ -41,7 +41,7 @@ type overlaidBlock struct {
 	addresses []string // one for each call, without instance keys
 	// overlays are those that it may read, as indexes of Target.Overlays.
 	overlays []int
-	// only reports that all its instances read the first of them.
+	// only reports that every instance of the block reads overlays[0].
 	only bool
 }
 

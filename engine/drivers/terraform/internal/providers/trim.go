@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	// useLock is shared from choosing packages until they are claimed, and exclusive for a removal.
+	// useLock is a lock file. A run holds it shared from choosing packages until it has claimed them, and a removal holds
+	// it exclusively.
 	useLock = ".use"
 	// trimmedFile, at the top, has the limit that the caches were last found to be within.
 	trimmedFile = ".trimmed"
@@ -77,7 +78,7 @@ func claimed(dir string) (inUse bool) {
 	return inUse
 }
 
-// grew makes the next Trim measure the caches.
+// grew records that the cache has grown, so that the next Trim measures the caches again.
 func (c Cache) grew() {
 	if c.Top != "" {
 		_ = os.Remove(filepath.Join(c.Top, trimmedFile))

@@ -16,7 +16,7 @@ type field struct {
 	value  message // without a length
 }
 
-// fields yields a malformed rest as field 0.
+// fields yields the fields of the message. If the rest is malformed, it yields that as field 0.
 func (m message) fields() iter.Seq[field] {
 	return func(yield func(field) bool) {
 		for rest := m; len(rest) > 0; {

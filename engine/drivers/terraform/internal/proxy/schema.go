@@ -83,7 +83,7 @@ func (s Schema) Stable() bool {
 // optional reports whether the provider works without being asked for its schema.
 func (s Schema) optional() bool { return s.types.get(capabilitiesField).isTrue(optionalField) }
 
-// Only removes the resource types and data sources that are not in use, and lists the others.
+// Only returns the schema with only the used resource types and data sources, and the sorted names of those that it kept.
 func (s Schema) Only(used map[string]bool) (Schema, []string) {
 	var names []string
 	filter := func(all message, maps ...protowire.Number) message {

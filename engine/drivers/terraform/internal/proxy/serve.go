@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// serve is one provider instance, until Terraform closes it. Like any plugin, it ignores SIGINT.
+// serve acts as one provider instance until Terraform closes it. Like any plugin, it ignores SIGINT.
 func serve(ctx context.Context, program, file string) error {
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -40,7 +40,8 @@ type server struct {
 	provider func() (*grpc.ClientConn, error)
 }
 
-// newServer calls start at most once: another process would not have the provider's configuration.
+// newServer returns a server that starts the real provider on demand. It calls start at most once, because a second
+// process would not have the provider's configuration.
 func newServer(ctx context.Context, schema Schema, start func() (*grpc.ClientConn, error)) server {
 	return server{schema, sync.OnceValues(func() (*grpc.ClientConn, error) {
 		conn, err := start()

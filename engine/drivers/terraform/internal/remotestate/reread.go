@@ -47,7 +47,8 @@ func PlannedReads(file, prefix string) ([]Read, error) {
 	return remoteReads(state, prefix)
 }
 
-// remoteReads returns the reads whose address starts with prefix, without it.
+// remoteReads returns the terraform_remote_state instances in a state whose address starts with prefix, and removes the
+// prefix from their addresses.
 func remoteReads(state io.Reader, prefix string) ([]Read, error) {
 	text, err := safefile.ReadAtMost(state, tfjson.MaxState)
 	if err != nil {

@@ -88,8 +88,8 @@ func (rr *Reader) passesOnSecret(ctx context.Context, state, value digest.Value,
 	return false
 }
 
-// WithStateSecrets adds to f the secrecy of the remote outputs that only their states can tell. reads reports
-// that the root uses such a secret, or may have in a block that was removed. own is the root's state.
+// WithStateSecrets reads the remote states of a root to learn which of their outputs are secret, and adds that to f.
+// reads reports that the root uses such a secret, or may have in a block that was removed. own is the root's state.
 func (rr *Reader) WithStateSecrets(ctx context.Context, f review.Inflow, own digest.Value) (_ review.Inflow, reads bool) {
 	found := map[origins.Input]bool{}
 	project := f
@@ -136,7 +136,8 @@ func (rr *Reader) isSecretIn(ctx context.Context, project review.Inflow, block s
 	return false
 }
 
-// withSecrecy adds an output of a remote state, or makes it secret. It lowers no secrecy.
+// withSecrecy adds an output of a remote state to all if it is missing, and marks it if secret is set. It never removes
+// that mark.
 func withSecrecy(all []engine.Received, block, output string, secret bool) []engine.Received {
 	i := slices.IndexFunc(all, func(r engine.Received) bool { return r.State == block && r.Output == output })
 	if i < 0 {

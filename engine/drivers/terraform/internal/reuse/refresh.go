@@ -166,7 +166,7 @@ func (r *Reuser) outputsIn(plan digest.Value) string {
 	return hashOf(slices.Sorted(slices.Values(values))...)
 }
 
-// New returns nil if the plan cannot share a refresh.
+// New returns the Reuser of a root's plan, or nil if the plan cannot share a refresh.
 func New(settings *engine.Reuse, p *planner.Planner, u *terragrunt.Unit, readModules func() rootconfig.Modules, readState func() (digest.Value, error)) *Reuser {
 	t := p.TF.Target
 	refreshes := len(p.Providers.Pins) > 0 && !p.TF.IsStateless() // a refresh needs a provider and a state

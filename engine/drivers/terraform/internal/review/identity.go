@@ -84,7 +84,8 @@ func (id identity) isIn(c write, argument string) bool {
 	})
 }
 
-// places returns the new values that contain the identity, and the hidden ones that are made from it.
+// places returns the arguments whose planned value contains the identity, and those that are made from it but that the
+// plan does not show.
 func (id identity) places(writes []write, uses []rootconfig.Use) (places []string) {
 	for _, c := range writes {
 		arguments := c.change.Get("after").Keys()

@@ -94,7 +94,8 @@ func (f Inflow) hasSecret(state string, outputs []string) bool {
 	})
 }
 
-// isSecret counts every output that the project does not know as secret.
+// isSecret reports whether an input may hold another root's secret. A remote state's output counts as secret unless it is
+// known not to be.
 func (f Inflow) isSecret(in origins.Input) bool {
 	if in.State != "" {
 		return f.hasSecret(in.State, f.outputsOf(in))
@@ -152,8 +153,8 @@ func hasKey(m map[string]bool, key string) bool {
 	return has
 }
 
-// withoutOldSecrets reports, for each resource of a state, whether no secret can have reached it. The code that set
-// its values is gone, but the state lists what it has depended on.
+// withoutOldSecrets reports, for each resource of a state, whether no secret can have reached it in earlier applies. It
+// follows the dependencies that the state lists, because the code of those applies may have changed.
 func (f Inflow) withoutOldSecrets(state digest.Value, derived *origins.Derived) map[string]bool {
 	harmless := map[string]bool{}
 	isSecretVariable := func(r engine.Received) bool { return r.Secrecy == engine.Secret && r.State == "" }

@@ -165,7 +165,8 @@ func (b Binder) remote(in origins.Input) plans.Input {
 	return b.input(name, tfjson.Hash(value), plain && len(secrets.Copies(b.known)(value)) == 0)
 }
 
-// input leaves the hash of a plain value unkeyed, so that every host can compare it.
+// input returns a plans.Input whose hash is keyed, unless the value is known not to be secret. Every host can compare an
+// unkeyed hash.
 func (b Binder) input(name, hash string, plain bool) plans.Input {
 	if plain {
 		return plans.Input{Name: name, Hash: plans.HashPrefix + hash}

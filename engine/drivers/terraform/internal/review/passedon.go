@@ -19,7 +19,7 @@ type Upstream struct {
 	known    []secrets.Secret
 }
 
-// NewUpstream takes a member's plan and its Reader. declared says which outputs are sensitive.
+// NewUpstream returns the planned outputs in a member's plan. declared says which outputs are declared sensitive.
 func NewUpstream(plan digest.Value, r Reader, declared map[string]bool) Upstream {
 	isSecret := func(output string) bool {
 		if declared[output] {

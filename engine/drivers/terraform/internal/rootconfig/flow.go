@@ -31,7 +31,7 @@ type definition struct {
 // symbol is a name in a module: local.a, var.a, output.a, output for all outputs, or data.a.b.
 type symbol struct{ module, name string }
 
-// index has what each symbol is made of. A definition and its override both count.
+// index has the definitions of each symbol, including those in override files.
 type index struct {
 	symbols map[symbol][]definition
 	texts   map[string][]byte

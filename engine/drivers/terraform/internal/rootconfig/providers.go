@@ -17,7 +17,7 @@ import (
 type Providers struct {
 	// Text has the provider blocks, the blocks that choose one, and every definition that they refer to.
 	Text string
-	// Variables are the root's variables among those.
+	// Variables are the root's variables that Text refers to.
 	Variables []string
 	// Outputs are those of remote states. An empty name means all.
 	Outputs []RemoteOutput

@@ -163,7 +163,7 @@ func textOf(module tffiles.Module, b *hcl.Block) string {
 	return strings.Join(texts, "\n")
 }
 
-// hasReference assumes that a block in JSON has one.
+// hasReference reports whether a block refers to a variable or another named value. It assumes so for a block in JSON.
 func hasReference(b *hcl.Block) (found bool) {
 	native, ok := b.Body.(*hclsyntax.Body)
 	if !ok {

@@ -39,7 +39,8 @@ func namesCredential(a *hcl.Attribute, text []byte) bool {
 	})
 }
 
-// arguments includes those of nested blocks, except exec, whose program runs again in the apply.
+// arguments returns the arguments of a body and of its nested blocks. It skips exec, whose program runs again in the
+// apply.
 func arguments(body hcl.Body) (all []*hcl.Attribute) {
 	own, _ := body.JustAttributes() // JustAttributes returns the attributes even if it complains about blocks
 	for name, a := range own {

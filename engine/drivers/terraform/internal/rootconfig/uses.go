@@ -41,7 +41,7 @@ type Uses struct {
 	Identities []Use
 }
 
-// Caller describes a data source that says who reads it.
+// Caller describes a data source that returns the identity that reads it, such as aws_caller_identity.
 type Caller struct {
 	Cloud string
 	// Attributes identify the reader, and not only its account.

@@ -22,7 +22,7 @@ func (r *Runner) VariableFlags() ([]string, error) {
 		flags = append(flags, "-var-file="+filepath.FromSlash(file))
 	}
 	if r.StepVars == "" && len(r.Target.Vars) > 0 {
-		// In the base, since a file of the root may be a link to one that is not its own.
+		// Read the whole checkout (Base), because a file of the root may be a link out of the root's own directories.
 		config, err := composed.ReadConfig(r.Base.FS(), []composed.Module{{Path: filepath.ToSlash(r.Rel), Root: true}}, r.Planner)
 		if err != nil {
 			return nil, engine.Tell(fmt.Errorf("planning root %s: %w", r.Target.Root.Name, err))

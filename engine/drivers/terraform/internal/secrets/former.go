@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/internal/search"
 )
 
-// Former returns the texts that a plan replaces with a copy of a secret. After a rotation, no state marks the
-// old value any more, but the roots that read it still have their copies.
+// Former returns the probable old values of rotated secrets: the texts that a plan replaces with a known secret. No state
+// marks such a value any more, but the roots that read it still have their copies.
 func Former(plan digest.Value, known []Secret) (found []Secret) {
 	if len(known) == 0 {
 		return nil
@@ -70,7 +70,7 @@ func inPlaceOfCopies(finder *search.Finder, before, after string) (texts []strin
 		texts = append(texts, text)
 		rest = next
 	}
-	// A text that has a copy of its own has changed around that, which must stay visible.
+	// An old text that contains a known secret is not an old secret. The change around that secret must stay visible.
 	return slices.DeleteFunc(append(texts, rest), func(text string) bool {
 		copies, _ := finder.Find(text)
 		return !isLong(text) || len(copies) > 0 || onlyPlaceholder.MatchString(text)

@@ -72,8 +72,8 @@ func inJSON(text string) (forms []string) {
 
 func unquoted(quoted string) string { return quoted[1 : len(quoted)-1] }
 
-// inBase64 returns the text's encoding by itself, and the characters that only the text determines at each
-// of the three offsets that it can have in a longer one.
+// inBase64 returns the ways in which a text can appear in base64: encoded alone, or inside a longer text, at each of the
+// three possible alignments.
 func inBase64(text string) (forms []string) {
 	for _, encoding := range []*base64.Encoding{base64.StdEncoding, base64.URLEncoding} {
 		whole := encoding.EncodeToString([]byte(text))

@@ -137,5 +137,5 @@ func (h *hider) check(check digest.Value) digest.Value {
 	return with(check, "instances", mapItems(check.Get("instances"), h.check))
 }
 
-// replacer returns one for an attribute. Without an address, its placeholders are not shared.
+// replacer returns a replacer for one attribute. If at has no address, its placeholders are not shared with another.
 func (h *hider) replacer(at attribute) *replacer { return &replacer{hider: h, at: at} }

@@ -53,7 +53,7 @@ func InState(state digest.Value) []Secret {
 	return c
 }
 
-// InValue lists the secrets in a value. Its marks have the same shape, down to a true.
+// InValue lists the secrets in a value. marks has the value's structure, with true in place of each sensitive part.
 func InValue(v, marks digest.Value) []Secret {
 	var c collector
 	c.marked("", v, marks)
@@ -69,7 +69,7 @@ func Texts(secrets []Secret) []string {
 	return texts
 }
 
-// Resources lists those of a module in the output of show -json, and of the modules that it calls.
+// Resources lists the resources of a module in the output of show -json, including those of the modules that it calls.
 func Resources(module digest.Value) []digest.Value {
 	all := items(module.Get("resources"))
 	for _, child := range items(module.Get("child_modules")) {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// replacer replaces the copies in the values of one attribute.
+// replacer replaces the copies of secrets in the values of one attribute with placeholders.
 type replacer struct {
 	hider *hider
 	at    attribute
@@ -18,10 +18,11 @@ type replacer struct {
 	changed, collided bool
 }
 
-// marks are those of a value before and after a change.
+// marks are Terraform's sensitivity marks of a value before and after a change.
 type marks [2]digest.Value
 
-// value copies only what changes. It leaves the marked parts, which are never shown.
+// value returns v with its copies of secrets replaced, and shares the unchanged parts with v. It skips the parts that are
+// marked sensitive, which are never shown.
 func (r *replacer) value(v digest.Value, m marks) digest.Value {
 	if isTrue(m[0]) || isTrue(m[1]) {
 		return v

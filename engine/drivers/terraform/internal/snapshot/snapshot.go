@@ -75,7 +75,7 @@ func Stamp(dir string) (string, error) {
 // Names are the paths, each directory before its content.
 func (l Listing) Names() []string { return slices.Sorted(maps.Keys(l)) }
 
-// Since compares with an earlier listing.
+// Since returns the paths that were written and removed since an earlier listing.
 func (l Listing) Since(before Listing) (written, removed []string) {
 	written = slices.DeleteFunc(l.Names(), func(name string) bool { return l[name] == before[name] })
 	removed = slices.DeleteFunc(before.Names(), func(name string) bool { _, ok := l[name]; return ok })

@@ -66,5 +66,5 @@ func PlainTexts(object digest.Value) map[string]string {
 	return texts
 }
 
-// Hash returns an [engine.Received.Hash].
+// Hash returns the SHA-256 of a value in hex, for [engine.Received.Hash].
 func Hash(v digest.Value) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(v.String()))) }

@@ -34,7 +34,7 @@ type applySite struct {
 // file returns where Terraform leaves a state that it cannot store.
 func (r applySite) file() string { return filepath.Join(r.Worktree, r.Dir, layout.ErroredFile) }
 
-// idFor returns the ID of the state, or "" if there is no unpushedStates to tell other machines.
+// idFor returns the ID by which other machines will know the rejected state, or "" if unpushedStates is nil.
 func (r applySite) idFor(unpushedStates engine.UnpushedStates) string {
 	switch {
 	case unpushedStates == nil:

@@ -28,7 +28,7 @@ import (
 type Opener struct {
 	Host      sandbox.Host
 	Providers installer.Config
-	// Planner is that of the default binary.
+	// Planner names the kind of the default binary, such as terraform or tofu.
 	Planner string
 }
 
