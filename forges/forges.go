@@ -23,8 +23,7 @@ import (
 // it; a forge answers 404 for both.
 var ErrNotFound = errors.New("not found on the forge")
 
-// ErrNotSupported says that this forge has no such thing; the caller degrades
-// by name.
+// ErrNotSupported means that this forge lacks a feature.
 var ErrNotSupported = errors.New("not supported by this forge")
 
 // RateLimited asks for no call before Until.
@@ -80,7 +79,7 @@ type Repos interface {
 	Installed(ctx context.Context) ([]engine.Repo, error)
 }
 
-// RepoInfo is what settle needs to know of a repository.
+// RepoInfo has a repository's default branch, addresses and archived state.
 type RepoInfo struct {
 	DefaultBranch string
 	CloneURL      string // https, without credentials
@@ -107,12 +106,10 @@ type ReviewVerdict struct {
 	Commit string
 }
 
-// Reviews reads the reviews of a pull request, oldest first, every one; folding
-// to one verdict a person is the caller's.
+// Reviews reads every review of a pull request, oldest first. The caller reduces them to one verdict for each person.
 type Reviews interface {
 	Reviews(ctx context.Context, repo engine.Repo, number int) ([]ReviewVerdict, error)
-	// Authors are the logins the forge gives for the commits of a pull
-	// request (author and committer); Unresolved counts commits without one.
+	// Authors returns the accounts of the authors and committers of a pull request's commits.
 	Authors(ctx context.Context, repo engine.Repo, number int) (Authors, error)
 }
 
@@ -183,7 +180,7 @@ type Comment struct {
 	ViaApp    bool // written through an app rather than by hand
 }
 
-// Reaction is an answer without words.
+// Reaction is an emoji on a comment.
 type Reaction string
 
 // The reactions chant uses.

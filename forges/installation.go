@@ -89,7 +89,7 @@ var ErrRuleExists = errors.New("an existing rule may cover it, and chant changes
 // It is optional: GitHub lacks it.
 type Protector interface {
 	ReserveBranch(ctx context.Context, repo engine.Repo, branch string) error
-	// ReserveTags takes a prefix that ends with a slash.
+	// ReserveTags protects the tags below a prefix, which ends with a slash.
 	ReserveTags(ctx context.Context, repo engine.Repo, prefix string) error
 }
 

@@ -1,6 +1,5 @@
-// Package webhooks is the inbound edge: bytes of a forge to one event. It
-// bounds, authenticates, decodes and hands over to an inbox. It calls no forge,
-// knows no database and decides nothing from what it decodes.
+// Package webhooks receives a forge's webhook requests. It limits their size, authenticates them, decodes each into one
+// event, and passes that to an inbox. It calls no forge, uses no database and decides nothing.
 package webhooks
 
 import (

@@ -39,9 +39,8 @@ func answered[T any](ctx context.Context, c *Conn, r request, do func(*gitea.Cli
 	got, resp, err := do(client)
 	switch {
 	case resp != nil && resp.Response != nil && resp.StatusCode == http.StatusNoContent:
-		// What is asked for exists, but as something else: a comment on code
-		// where one on the pull request was meant. The library reports it as
-		// text that ended early.
+		// The object exists, but is of another kind, such as an inline comment where a plain one was asked for. The
+		// client library reports the empty response as truncated JSON.
 		return none, nil, fmt.Errorf("%s: %w", r.what, forges.ErrNotFound)
 	case err != nil:
 		return none, nil, typed(r, resp, err)
@@ -49,11 +48,9 @@ func answered[T any](ctx context.Context, c *Conn, r request, do func(*gitea.Cli
 	return got, resp.Header, nil
 }
 
-// list reads a whole list. Its length is in X-Total-Count, and there need be no
-// Link header (test-peers, fact 7). Some lists have one page only, whatever is
-// asked for; some count what they do not show; and a server may give fewer a
-// page than asked for. So it ends when as many pages were read as the longest
-// of them makes necessary.
+// list reads every page of a list, using X-Total-Count because there may be no Link header. Some lists ignore paging,
+// some count items that they hide, and a server may limit the page size. So it stops once pages of the longest size seen
+// would hold the total.
 func list[T any](ctx context.Context, c *Conn, r request, read func(*gitea.Client, gitea.ListOptions) ([]T, *gitea.Response, error)) ([]T, error) {
 	var all []T
 	longest := 1
@@ -78,9 +75,8 @@ func list[T any](ctx context.Context, c *Conn, r request, read func(*gitea.Clien
 	return nil, fmt.Errorf("%s: more than %d pages", r.what, maxPages)
 }
 
-// typed maps a refusal to the errors of forges. Rate limits come typed from the
-// transport. A 409 passes: the server still works on a push (test-peers), so it
-// is a fault worth a retry and no refusal of the content.
+// typed maps an HTTP error to the errors of package forges. The transport has typed rate limits already. A 409 stays an
+// ordinary error, worth a retry, because it means that the server is still processing a push.
 func typed(r request, resp *gitea.Response, err error) error {
 	if limited, ok := errors.AsType[*forges.RateLimited](err); ok {
 		return fmt.Errorf("%s: %w", r.what, limited)

@@ -29,8 +29,7 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 	return c.change(pull), c.remember(repo, pull.Base.Repository)
 }
 
-// OpenChanges lists the open pull requests, oldest first: one that closes while
-// the list is read then moves no later page forward.
+// OpenChanges lists the open pull requests, oldest first.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
 	pulls, err := c.pulls(ctx, repo, gitea.StateOpen, "listing the open pull requests of "+repo.FullName())
 	return c.changes(pulls), err
@@ -43,7 +42,7 @@ func (c *Conn) pulls(ctx context.Context, repo engine.Repo, state gitea.StateTyp
 		return pulls, resp, ofRepo(repo, err, pulls...)
 	})
 	if errors.Is(err, forges.ErrNotFound) {
-		// So the servers answer of a repository without a commit.
+		// The servers also answer 404 for a repository that has no commit.
 		if found, lookErr := c.now(ctx, repo); lookErr == nil && found.Empty {
 			return nil, nil
 		}
@@ -71,8 +70,8 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 	return c.changes([]*gitea.PullRequest{pull}), nil
 }
 
-// ofRepo refuses pull requests that were read under a name another repository
-// took, as if nothing had been found.
+// ofRepo returns err, or ErrNotFound if a pull request belongs to another repository, as when that one has taken over
+// repo's name.
 func ofRepo(repo engine.Repo, err error, pulls ...*gitea.PullRequest) error {
 	if err != nil {
 		return err
@@ -123,12 +122,11 @@ func (c *Conn) change(p *gitea.PullRequest) engine.Change {
 	return change
 }
 
-// authored is an account in a repository.
+// authored is the key of FirstTimer's cache: an account in a repository.
 type authored struct{ repo, account int64 }
 
-// FirstTimer says whether the author may not write here and has no merged pull
-// request yet: who may write is known, as on the other forges. Neither server
-// gives an association, so it is asked; a merged pull request stays one.
+// FirstTimer reports whether the author has no write permission and no merged pull request. Neither server says so
+// itself, so it searches the closed pull requests, and caches a merged one that it finds.
 func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, error) {
 	if change.Author.ID <= 0 {
 		return true, nil

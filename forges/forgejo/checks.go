@@ -22,8 +22,8 @@ const (
 	maxDescription = 140
 )
 
-// CheckRuns lists every commit status that is not our own: here CI has no other
-// way to say what came of it. Our own would make a commit wait for us.
+// CheckRuns lists a commit's statuses, which are how CI reports results on these servers. It leaves out chant's own, or a
+// commit would wait for chant itself.
 func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
 	self, err := c.Self(ctx)
 	if err != nil {
@@ -74,9 +74,8 @@ func (c *Conn) statuses(ctx context.Context, repo engine.Repo, sha string) ([]*g
 	})
 }
 
-// SetStatus writes a commit status. The servers store any text as a state, and
-// any length (test-peers, fact 7), so what no other forge would take is refused
-// here. They answer 500 for a commit they do not have, and would for ever.
+// SetStatus writes a commit status. The servers accept any state and any length, so it refuses what the other forges
+// would. They answer 500 for an unknown commit, which it turns into ErrNotFound because no retry would help.
 func (c *Conn) SetStatus(ctx context.Context, repo engine.Repo, sha string, s forges.Status) error {
 	if err := checkSHA(sha); err != nil {
 		return err
@@ -141,7 +140,7 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 	}, nil
 }
 
-// written makes sure of a write.
+// written returns an error unless the response to a write has an ID.
 func written(what string, id int64) error {
 	if id <= 0 {
 		return fmt.Errorf("%s: the response has no ID", what)

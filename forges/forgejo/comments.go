@@ -65,9 +65,8 @@ func (c *Conn) issueComment(ctx context.Context, repo engine.Repo, ref engine.Co
 	return issueComment(raw, number), nil
 }
 
-// issueComment maps a comment. One that was edited within the second it was
-// written looks as if it was not: the servers count in seconds and keep the
-// history of an edit to their pages.
+// issueComment converts a comment. An edit within the second of its creation is missed, because the API gives times in
+// seconds and has no edit history.
 func issueComment(raw *gitea.Comment, number int) forges.Comment {
 	return forges.Comment{
 		Ref: engine.CommentRef{Kind: engine.IssueComment, ID: raw.ID, Number: number}, Author: actor(raw.Poster),
@@ -75,8 +74,7 @@ func issueComment(raw *gitea.Comment, number int) forges.Comment {
 	}
 }
 
-// reviewBody maps the words of a review. They are those it was submitted with:
-// an edit changes the page and not what the API shows.
+// reviewBody converts a review's text to a comment. The API returns the text as it was submitted, even after an edit.
 func reviewBody(raw *gitea.PullReview, number int) forges.Comment {
 	return forges.Comment{
 		Ref: engine.CommentRef{Kind: engine.Review, ID: raw.ID, Number: number}, Author: actor(raw.Reviewer),
@@ -155,14 +153,12 @@ func (c *Conn) inReviews(ctx context.Context, repo engine.Repo, number int, revi
 	return all, nil
 }
 
-// CommitComments lists nothing: neither server has comments on commits, so none
-// was missed.
+// CommitComments returns nothing, because neither server has comments on commits.
 func (c *Conn) CommitComments(context.Context, engine.Repo, string) ([]forges.Comment, error) {
 	return nil, nil
 }
 
-// React answers a comment without words; a second time makes no difference. A
-// review takes none, for its id is that of no comment.
+// React adds a reaction to a comment. Adding it twice is harmless. It returns ErrNotSupported for a review.
 func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRef, r forges.Reaction) error {
 	what := fmt.Sprintf("reacting to %s %d", ref.Kind, ref.ID)
 	if ref.Kind != engine.IssueComment && ref.Kind != engine.ReviewComment {
@@ -186,7 +182,7 @@ func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 	return c.CreateNote(ctx, repo, ref.Number, body)
 }
 
-// FindReply looks where Reply puts it.
+// FindReply looks for chant's reply among the pull request's comments, where Reply posts it.
 func (c *Conn) FindReply(ctx context.Context, repo engine.Repo, ref engine.CommentRef, marker string) (forges.Note, error) {
 	if ref.Kind == engine.CommitComment {
 		return forges.Note{}, fmt.Errorf("finding a reply on a commit: %w", forges.ErrNotSupported)

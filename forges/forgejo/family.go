@@ -11,9 +11,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// What is read here differs between Forgejo and Gitea, or between their
-// versions. Nothing asks which of them answers: each reading takes what either
-// may say, and takes what neither says today for the harmless thing.
+// This file reads the fields that differ between Forgejo and Gitea, or between their versions. Each function accepts the
+// form of either server, and gives an unknown value the safe meaning.
 //
 //   - Accounts below zero are the server's own: a ghost where an account was
 //     deleted, and the one that CI reports as ("forgejo-actions",
@@ -22,7 +21,7 @@ import (
 //     without a label; Forgejo has a field for it beside, which the client
 //     library does not know.
 //   - Gitea has learnt the states "warning" and "skipped" over time, and both
-//     servers take any text for a state (test-peers, fact 7).
+//     servers take any text for a state.
 //   - Actions link their jobs by a path without a host on some versions.
 //   - A former name redirects by 301, or by 307 on older versions; writes
 //     follow neither, for they ask for the name first.
@@ -46,8 +45,8 @@ func foreign(base, head *gitea.PRBranchInfo) bool {
 	return head == nil || head.Repository == nil || head.Repository.ID != base.Repository.ID || head.Name == ""
 }
 
-// checkRun reads a commit status as CI's word. Only "success" and "skipped" are
-// taken as such; any other end is a failure under its own name.
+// checkRun converts a commit status to a check run. Every state but pending counts as completed, and becomes the
+// conclusion.
 func checkRun(s *gitea.Status, link string) green.CheckRun {
 	run := green.CheckRun{
 		ID: s.ID, Name: s.Context, Status: "completed", Conclusion: string(s.State), URL: link,
@@ -67,8 +66,8 @@ func (c *Conn) absolute(link string) string {
 	return link
 }
 
-// reviewState reads a verdict. A dismissed one keeps its state and is marked
-// beside it; a request for a review is in the same list and is none.
+// reviewState returns a review's verdict. A dismissed review keeps its old state, so its flag is checked first. ok is
+// false for an entry without a verdict, such as a request for a review.
 func reviewState(r *gitea.PullReview) (state forges.ReviewState, ok bool) {
 	switch {
 	case r.Dismissed:

@@ -1,14 +1,11 @@
-// Package forgejo is the adapter to Forgejo (11 and later) and Gitea (1.22 and
-// later) over Gitea's client library. It asks and tells what forges.Forge says,
-// maps every answer to chant's vocabulary and every refusal to the typed errors
-// of forges, and decides nothing. It never retries a write.
+// Package forgejo implements forges.Forge for Forgejo (11 and later) and Gitea (1.22 and later) with Gitea's client
+// library. It converts responses to chant's types and refusals to the errors of package forges. It decides nothing, and
+// never retries a write.
 //
-// Both servers address a repository by its names. A write goes to the names that
-// an answer with the repository's id gave within the last few seconds: the pull
-// request that what is written is about, or a look-up by id. Where something is
-// read, the names are believed for a minute.
+// Both servers address a repository by its owner and name, which can change. A write uses only a name that a response
+// tied to the repository's ID within the last few seconds. A read trusts a name for a minute.
 //
-// What the two call differently, or leave to be guessed, is in family.go.
+// The differences between the two servers are in family.go.
 //
 // The adapter accepts the responses of either server and never asks for a version, because Forgejo reports
 // two. Forgejo's own SDK was not available as a Go module.

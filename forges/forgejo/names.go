@@ -13,15 +13,14 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// No event tells of a rename. namesFor is how long the names of a repository are
-// believed where something is read, provenFor where something is written: about as
-// long as what is told of one pull request takes, whose reading showed the id.
+// No webhook reports a rename, so a repository's cached owner and name expire: after namesFor for reads, and after
+// provenFor for writes. provenFor about covers the writes that follow one read of a pull request.
 const (
 	namesFor  = time.Minute
 	provenFor = 5 * time.Second
 )
 
-// named is what a repository is called, as an answer with its id said.
+// named is a repository's owner and name, from a response that also had its ID.
 type named struct {
 	owner, name string
 	at          time.Time
@@ -56,7 +55,7 @@ func checkSHA(sha string) error {
 	return nil
 }
 
-// now looks a repository up.
+// now reads a repository by its ID, or else by its name, and caches its current owner and name.
 func (c *Conn) now(ctx context.Context, repo engine.Repo) (*gitea.Repository, error) {
 	if err := c.mine(repo); err != nil {
 		return nil, err
@@ -98,15 +97,15 @@ func (c *Conn) remember(asked engine.Repo, found *gitea.Repository) error {
 	return nil
 }
 
-// forget has the names asked for again.
+// forget drops a repository's cached owner and name.
 func (c *Conn) forget(repo engine.Repo) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.names, repo.ID)
 }
 
-// write runs a write under the names a repository has now. One that fails may
-// have had names of a moment ago, so the next one asks.
+// write runs a write under a repository's current owner and name. After a failure it drops them from the cache, in case
+// the repository was just renamed.
 func write[T any](ctx context.Context, c *Conn, repo engine.Repo, r request, do func(client *gitea.Client, owner, name string) (T, *gitea.Response, error)) (T, error) {
 	var none T
 	if err := c.mine(repo); err != nil {
@@ -129,8 +128,8 @@ func write[T any](ctx context.Context, c *Conn, repo engine.Repo, r request, do 
 	return got, err
 }
 
-// under runs a read under the names that are believed, and once more when
-// nothing was found and the names turn out to have changed.
+// under runs a read under a repository's cached owner and name. If that finds nothing and the repository was renamed, it
+// reads again under the new name.
 func under[T any](ctx context.Context, c *Conn, repo engine.Repo, read func(owner, name string) (T, error)) (T, error) {
 	var none T
 	if err := c.mine(repo); err != nil {
@@ -155,7 +154,7 @@ func under[T any](ctx context.Context, c *Conn, repo engine.Repo, read func(owne
 	return read(found.Owner.UserName, found.Name)
 }
 
-// believed are the names a repository had at most that long ago.
+// believed returns a repository's cached owner and name, and whether they are newer than age.
 func (c *Conn) believed(repo engine.Repo, age time.Duration) (named, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

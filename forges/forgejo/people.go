@@ -101,13 +101,14 @@ func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string)
 	return who, forges.NoAccess, nil
 }
 
-// isDisabled is false unless the forge has sent the fields for administrators. Without them, no account looks active.
+// isDisabled reports whether an account is inactive or may not sign in. Only administrators get those fields, and without
+// them every account would look inactive, so it is false if LastLogin is missing too.
 func isDisabled(u *gitea.User) bool {
 	return u != nil && !u.LastLogin.IsZero() && (u.ProhibitLogin || !u.IsActive)
 }
 
-// TeamMember tells members. Only who is in a team, or owns its organisation, may
-// ask; of others the server refuses to tell, which is an error and no answer.
+// TeamMember reports whether a user is in a team. The server answers only the team's members and the organisation's
+// owners. Its refusal is returned as an error.
 func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, error) {
 	if err := errors.Join(checkName("organisation", org), checkName("team", team), checkName("login", login)); err != nil {
 		return false, err

@@ -11,9 +11,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Reviews lists every submitted review, oldest first. Commit and dismissal are
-// read here each time: no event holds the one, and none tells of the other
-// (test-peers, facts 2 and 3).
+// Reviews lists every submitted review, oldest first. It is the only source of a review's commit and dismissal, which no
+// webhook reports.
 func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]forges.ReviewVerdict, error) {
 	raw, err := c.rawReviews(ctx, repo, number)
 	if err != nil {
@@ -32,8 +31,7 @@ func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]for
 	return reviews, nil
 }
 
-// rawReviews leaves out what was not submitted: only its author sees it, and
-// here that would be us.
+// rawReviews lists a pull request's submitted reviews. It leaves out pending ones, which could only be chant's own.
 func (c *Conn) rawReviews(ctx context.Context, repo engine.Repo, number int) ([]*gitea.PullReview, error) {
 	if err := checkNumber(number); err != nil {
 		return nil, err

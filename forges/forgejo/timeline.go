@@ -36,7 +36,7 @@ func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.P
 	if !retargeted || len(pushes) == 0 {
 		return pushes, nil
 	}
-	// Gitea has replaced the earlier pushes by one of the account that changed the base branch.
+	// When the base branch changes, Gitea replaces the timeline's earlier pushes with one by the account that changed it.
 	logged, err := c.fromFeed(ctx, change)
 	if len(logged) == 0 {
 		return pushes, err
@@ -44,8 +44,8 @@ func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.P
 	return logged, nil
 }
 
-// timeline reads up to the push of the head. A page loses its inline comments after it is cut, so an empty one
-// is not always the last.
+// timeline reads a pull request's timeline up to the push of its head. The server removes inline comments after paging,
+// so an empty page is not always the last.
 func (c *Conn) timeline(ctx context.Context, change engine.Change) (all []*gitea.TimelineComment, _ error) {
 	r := request{fmt.Sprintf("reading who pushed to %s#%d", change.Repo.FullName(), change.Number), needsIssues}
 	pushesHead := func(entry *gitea.TimelineComment) bool { return headAfter(entry) == change.Head }
@@ -62,7 +62,8 @@ func (c *Conn) timeline(ctx context.Context, change engine.Change) (all []*gitea
 	return all, nil
 }
 
-// headAfter returns "" unless an entry is a push. One lists its new commits, oldest first, or if forced the old and the new head.
+// headAfter returns the head after the push in a timeline entry, or "" for another kind of entry. A push lists its new
+// commits, oldest first, and a force push the old and the new head.
 func headAfter(entry *gitea.TimelineComment) string {
 	var push struct {
 		Commits []string `json:"commit_ids"`

@@ -98,8 +98,7 @@ func (f *Forge) accountWithID(id int64) *User {
 	return nil
 }
 
-// presser is who commits when somebody pressed a button: that person, or an
-// account of the forge's own.
+// presser returns the committer of a merge that by makes with a web button: by, or an account of the forge's own.
 func (f *Forge) presser(by *User) Person {
 	p := f.dialect.habits().presser
 	if p == (Person{}) {
@@ -159,7 +158,7 @@ func (t *Team) set(state string, users []*User) {
 // roles are GitHub's repository roles, lowest first.
 func roles() []string { return []string{"none", "read", "triage", "write", "maintain", "admin"} }
 
-// legacyPermission is what a role is reported as.
+// legacyPermission converts a role to the coarser permission field of GitHub's API.
 func legacyPermission(role string) string {
 	switch role {
 	case "none", "admin":

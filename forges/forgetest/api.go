@@ -14,7 +14,7 @@ import (
 // maxRequest bounds what a client may send to the API.
 const maxRequest = 1 << 20
 
-// who may call a route.
+// audience says who may call a route.
 type audience int
 
 const (
@@ -27,8 +27,8 @@ const (
 // repository, which dialect.place cuts off.
 type route struct {
 	method, path string
-	// needs is what dialect.allow reads: on GitHub alternatives of permissions,
-	// "issues:write|pull_requests:write" (forge facts 1.13). Empty: any token.
+	// needs is the permission that dialect.allow checks. On GitHub it may list alternatives, as in
+	// "issues:write|pull_requests:write". If it is empty, any token will do.
 	needs  string
 	repo   bool
 	caller audience

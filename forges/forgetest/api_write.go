@@ -44,7 +44,7 @@ func eachOf[T any](c *call, list []T, render func(T) object) []object {
 	return out
 }
 
-// bounded reads a number of a query.
+// bounded parses a positive number from a query, and limits it to most. It returns normal for any other text.
 func bounded(text string, normal, most int) int {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {

@@ -134,12 +134,12 @@ func (r *Repo) unfinished(sha, name string) *checkRun {
 	return nil
 }
 
-// newCheck adds a run to the suite of the commit and drops what GitHub would.
+// newCheck adds a check run that a push to the commit's branch started.
 func (r *Repo) newCheck(sha, name string) *checkRun {
 	return r.newCheckFrom(Origin{}, sha, name)
 }
 
-// suiteOf numbers workflow runs: each has a check suite of its own.
+// suiteOf returns the ID of a workflow run's check suite. Each run has its own.
 func (r *Repo) suiteOf(o Origin, sha string) int64 {
 	key := fmt.Sprint(sha, o)
 	if r.suites[key] == 0 {

@@ -38,11 +38,11 @@ type protocol interface {
 	refuse(w http.ResponseWriter, e *APIError)
 }
 
-// wording is how a dialect tells of events.
+// wording is how a dialect turns events into webhooks.
 type wording interface {
 	// messages words an event: none, one or several deliveries.
 	messages(ctx context.Context, e event) ([]message, error)
-	// loud says whether a moved reference among those of one push is told of.
+	// loud reports whether the ref change c, one of those in a push, gets a webhook.
 	loud(push []refChange, c refChange) bool
 	// header signs a delivery.
 	header(d Delivery) http.Header

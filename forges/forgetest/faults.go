@@ -191,8 +191,8 @@ func (x *Faults) ReorderDeliveries(n int) {
 	x.holdUntil = n
 }
 
-// delivery decides over one delivery: lost, or how many times and which ones
-// go out now.
+// delivery applies the faults to one webhook delivery. It returns whether that is dropped, how many copies to send, and
+// which deliveries to send now, including held ones.
 func (x *Faults) delivery(s *sending) (drop bool, copies int, release []*sending) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -98,8 +98,7 @@ func denied(message string) *APIError {
 	return &APIError{Status: http.StatusForbidden, Message: message}
 }
 
-// paging writes the length of the list always, and the links only when there
-// is more (test-peers, fact 7).
+// paging always writes the list's total count, and the Link header only if there is more than one page.
 func (d forgejo) paging(c *call, total int) (int, int) {
 	query := c.r.URL.Query()
 	size := bounded(query.Get("limit"), 30, 50)
@@ -119,11 +118,11 @@ func (d forgejo) refuse(w http.ResponseWriter, e *APIError) {
 	_ = json.NewEncoder(w).Encode(object{"message": e.Message, "url": d.URL() + "/api/swagger"}) // the client may be gone
 }
 
-// loud: every reference of a push is told of.
+// loud is always true: every ref of a push gets a webhook.
 func (d forgejo) loud([]refChange, refChange) bool { return true }
 
-// header sends three families of names at once, Forgejo a fourth. Without a
-// secret the signatures are there and empty.
+// header returns a delivery's headers, repeated under the prefix of each forge in family.headers. Without a secret, the
+// signatures are present but empty.
 func (d forgejo) header(s Delivery) http.Header {
 	sig1, sig256 := "", ""
 	if s.hook.secret != "" {
@@ -149,8 +148,7 @@ func (d forgejo) header(s Delivery) http.Header {
 	return header
 }
 
-// checkStatus takes any state and any length (test-peers, fact 7). For a commit
-// that is not there the server fails and does not say why.
+// checkStatus accepts any state and any length. For an unknown commit it fails without a reason, as the real server does.
 func (d forgejo) checkStatus(r *Repo, sha string, _ Status) *APIError {
 	if !r.hasCommit(d.life, sha) {
 		return &APIError{Status: http.StatusInternalServerError}

@@ -39,7 +39,7 @@ func (d forgejo) ownRepos(c *call) (int, any, *APIError) {
 	return 200, eachOf(c, list, d.renderRepo), nil
 }
 
-// listStatuses has every one, newest first. A commit that is not there is 404.
+// listStatuses lists all statuses of a commit, newest first. An unknown commit is 404.
 func (d forgejo) listStatuses(c *call) (int, any, *APIError) {
 	sha, err := c.commitParam()
 	if err != nil {
@@ -84,8 +84,7 @@ func (d forgejo) peopleRoutes() []route {
 	}
 }
 
-// permission is told to administrators of the repository, and to everybody of
-// themselves.
+// permission returns a user's role. Only the repository's administrators may ask about another user.
 func (d forgejo) permission(c *call) (int, any, *APIError) {
 	u := d.accounts[lower(c.params["login"])]
 	if u != c.grant.user && c.repoRole(c.repo) != "admin" {

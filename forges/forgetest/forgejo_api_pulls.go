@@ -134,8 +134,8 @@ func (d forgejo) commitPull(c *call) (int, any, *APIError) {
 	return 0, nil, notFound()
 }
 
-// listReviews counts what it does not show: a review that is not submitted is
-// its author's alone. Open questions for a review stand between.
+// listReviews lists a pull request's reviews and open requests for one. It hides the pending reviews of others, but
+// counts them in the total.
 func (d forgejo) listReviews(c *call) (int, any, *APIError) {
 	p, err := c.pull()
 	if err != nil {
@@ -245,8 +245,7 @@ func (d forgejo) anyComment(c *call) (*comment, *APIError) {
 	return found, nil
 }
 
-// getComment answers nothing for a comment on code: it exists, and is not
-// shown here.
+// getComment returns a comment. For an inline comment it answers 204 without a body.
 func (d forgejo) getComment(c *call) (int, any, *APIError) {
 	found, err := d.anyComment(c)
 	if err != nil {

@@ -36,9 +36,8 @@ func (d forgejo) pullPayload(action string, e event) object {
 	}
 }
 
-// pullMessages: a push is "synchronized" under a type of its own and does not
-// say from where (fact 2); leaving the draft state is an edit of the title
-// (fact 5).
+// pullMessages returns the webhook of a pull request event. A push is "synchronized" and lacks the previous head, and a
+// change of the draft state is an edit of the title.
 func (d forgejo) pullMessages(e event) []message {
 	action, precise := e.action, "pull_request"
 	from := e.from
@@ -78,8 +77,8 @@ func titleChanges(from map[string]string) object {
 	return changes
 }
 
-// reviewMessages name neither the review nor its commit. A dismissal and an
-// edit are not told of (fact 3).
+// reviewMessages returns the webhook of a review, which names neither the review nor its commit. A dismissal or an edit
+// sends none.
 func (d forgejo) reviewMessages(e event) []message {
 	if e.action != "submitted" {
 		return nil
@@ -124,9 +123,8 @@ func (d forgejo) statusMessages(ctx context.Context, e event) ([]message, error)
 	})}, nil
 }
 
-// pushMessages: a new branch is created and then pushed, a new tag pushed and
-// then created; a tag that goes is pushed to zeros and deleted, a branch only
-// deleted (fact 4).
+// pushMessages returns the webhooks of a ref change. A new branch sends create and push, and a new tag push and create. A
+// deleted tag sends a push to zeros and delete, and a deleted branch only delete.
 func (d forgejo) pushMessages(ctx context.Context, e event) ([]message, error) {
 	kind, short := "branch", strings.TrimPrefix(e.ref.name, "refs/heads/")
 	if isTag(e.ref.name) {

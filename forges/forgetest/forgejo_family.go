@@ -2,10 +2,9 @@ package forgetest
 
 import "net/http"
 
-// family is what Forgejo 11 and Gitea 1.26 do differently (test-peers, facts 1,
-// 4 and 6).
+// family has the differences between Forgejo 11 and Gitea 1.26.
 type family struct {
-	// headers are the families of header names of a delivery.
+	// headers are the forge names that prefix a delivery's headers, such as Gitea in X-Gitea-Event.
 	headers []string
 	// actions is the login of the account CI reports as.
 	actions string
@@ -13,11 +12,11 @@ type family struct {
 	moved int
 	// fullTags: create and delete name a tag as refs/tags/x, and not as x.
 	fullTags bool
-	// statusEvent: a commit status is told of.
+	// statusEvent says that a commit status sends a webhook.
 	statusEvent bool
 	// skipped is the state of a job that was skipped.
 	skipped string
-	// flow: a pull request says how it was made.
+	// flow says that a pull request has the field "flow", which is 1 if it was opened without a branch.
 	flow bool
 	// lowestUnit: a team's overall level is the lowest of its units, instead of none.
 	lowestUnit bool

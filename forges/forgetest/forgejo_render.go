@@ -96,9 +96,8 @@ func (d forgejo) renderBase(p *Pull) object {
 	}
 }
 
-// renderHead: the label holds no owner, and nothing at all for what was pushed
-// without a branch. A branch that is gone leaves the pull request's own
-// reference.
+// renderHead renders a pull request's head. Its label is the branch without an owner, or empty if there was no branch.
+// Once the branch is deleted, its ref is the pull request's own.
 func (d forgejo) renderHead(p *Pull) object {
 	o := object{"label": p.head.branch, "ref": p.headRef(), "sha": p.head.sha, "repo_id": -1, "repo": nil}
 	if p.head.repo == nil {

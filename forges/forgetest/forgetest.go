@@ -1,6 +1,6 @@
 // Package forgetest is a forge for tests and for `chant demo`: one process,
 // real git repositories over smart HTTP, and the API of a forge with its
-// limits, orders, redirects, refusals and webhooks as the forge facts record
+// limits, orders, redirects, refusals and webhooks as the real forge has
 // them. It decides nothing for chant and imports no adapter. Nothing in it
 // depends on the testing package.
 //

@@ -60,8 +60,8 @@ const maxPackedRefs = 128 << 10
 
 var errTooManyRefs = errors.New("too many refs to read for each query")
 
-// refsDigest reads the files, because tests also move refs without the forge. It includes the times
-// of the directories, so that a ref that comes and goes during a query changes it too.
+// refsDigest hashes a repository's refs. It reads their files, because tests also move refs without the forge. It
+// includes the times of the directories, so that a ref that comes and goes during a query changes the hash too.
 func refsDigest(dir string) (string, error) {
 	files, sum := os.DirFS(dir), sha256.New()
 	if packed, err := fs.Stat(files, "packed-refs"); err == nil && packed.Size() > maxPackedRefs {

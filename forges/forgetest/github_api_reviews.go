@@ -12,7 +12,8 @@ func (d github) reviewRoutes() []route {
 	}
 }
 
-// visible hides a pending review from everybody but its author, and one that lags from all.
+// visible reports whether the caller sees a review. Only its author sees a pending one, and nobody sees one that LagReads
+// hides.
 func (d github) visible(c *call, v *review) bool {
 	return (v.state != "PENDING" || v.author == c.grant.user) && !d.lag.misses(v.id, v.author)
 }

@@ -100,7 +100,7 @@ func (d github) messages(ctx context.Context, e event) ([]message, error) {
 	return nil, nil
 }
 
-// one is a single message, with what an edit changed.
+// one returns an event as a single webhook. For an edit, it adds the old values.
 func (d github) one(name string, e event, payload object) ([]message, error) {
 	if e.action == "edited" {
 		payload["changes"] = changesFrom(e.from)

@@ -46,7 +46,7 @@ func (p *Pull) mergeSHA() any {
 	return textOrNull(p.testMerge)
 }
 
-// association is what GitHub says of the author here. It is no authority.
+// association returns the pull request's author_association, such as OWNER or FIRST_TIMER.
 func (p *Pull) association() string {
 	if p.author == p.Repo.owner {
 		return "OWNER"

@@ -257,13 +257,13 @@ func (d gitlab) paging(c *call, total int) (int, int) {
 	return from, min(from+size, total)
 }
 
-// maxRefEvents: of more references in one push GitLab tells nothing at all.
+// maxRefEvents is the most refs that one push may change. For more, GitLab sends no webhook at all.
 const maxRefEvents = 3
 
 func (d gitlab) loud(push []refChange, _ refChange) bool { return len(push) <= maxRefEvents }
 
-// header: the token stands in clear. A secret that begins like a signing token
-// signs instead, as Standard Webhooks has it.
+// header returns a delivery's headers, with the secret as plain text. A secret that starts with whsec_ signs the delivery
+// instead, as in Standard Webhooks.
 func (d gitlab) header(s Delivery) http.Header {
 	header := http.Header{}
 	header.Set("Content-Type", "application/json")
@@ -271,7 +271,7 @@ func (d gitlab) header(s Delivery) http.Header {
 	header.Set("X-Gitlab-Event", s.Event)
 	header.Set("X-Gitlab-Instance", d.URL())
 	header.Set("X-Gitlab-Webhook-UUID", uuidOf(fmt.Sprint("hook ", s.hook.id)))
-	// Everything that one trigger led to has the same; here all of one second.
+	// On GitLab, all webhooks of one trigger share this ID. Here, a repository's webhooks of one second do.
 	header.Set("X-Gitlab-Event-UUID", uuidOf(fmt.Sprint("event ", s.Repository, s.At.Unix())))
 	header.Set("Idempotency-Key", s.GUID)
 	key, signs := strings.CutPrefix(s.hook.secret, "whsec_")

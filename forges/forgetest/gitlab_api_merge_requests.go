@@ -120,9 +120,8 @@ func (d gitlab) renderPull(p *Pull) object {
 	return o
 }
 
-// renderLanded writes what a merge left (forge facts 2.3): a merge commit; a
-// squashed commit that was fast-forwarded to; or neither, the head having been
-// rebased first.
+// renderLanded writes what a merge left in the JSON: a merge commit; a squashed commit that was fast-forwarded to; or
+// neither, the head having been rebased first.
 func (d gitlab) renderLanded(p *Pull, o object) {
 	switch p.method {
 	case "squash":
@@ -167,8 +166,7 @@ func (d gitlab) pullCommits(c *call, p *Pull) ([]commitInfo, error) {
 	return p.Repo.readCommits(c.r.Context(), shas)
 }
 
-// approvals speak of none that is missing when none is required; approved_by
-// alone tells who approved.
+// approvals always says "approved", as GitLab does when no approval is required. Only approved_by shows who approved.
 func (d gitlab) approvals(c *call) (int, any, *APIError) {
 	p, err := c.pull()
 	if err != nil {

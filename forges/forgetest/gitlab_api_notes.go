@@ -39,8 +39,8 @@ func (d gitlab) notesOf(p *Pull) []*comment {
 	return all
 }
 
-// listNotes has a note of GitLab's own in front: it holds words of a person, and
-// is no comment of theirs.
+// listNotes lists a merge request's notes, with a system note as the oldest. That quotes a person's words, but is not
+// their comment.
 func (d gitlab) listNotes(c *call) (int, any, *APIError) {
 	p, err := c.pull()
 	if err != nil {
@@ -188,7 +188,7 @@ func (d gitlab) listEmoji(c *call) (int, any, *APIError) {
 	return 200, eachOf(c, n.reactions, func(r reaction) object { return d.renderEmoji(n, r) }), nil
 }
 
-// postEmoji refuses one that stands already, as not found.
+// postEmoji awards an emoji to a note. It answers 404 if the caller has awarded it already.
 func (d gitlab) postEmoji(c *call) (int, any, *APIError) {
 	n, err := c.note()
 	if err != nil {

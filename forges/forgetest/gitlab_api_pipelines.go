@@ -21,7 +21,7 @@ func (d gitlab) pipelineRoutes() []route {
 	}
 }
 
-// listStatuses shows what counts, or with all also what was retried.
+// listStatuses lists a commit's jobs and statuses. It includes retried ones only with all=true.
 func (d gitlab) listStatuses(c *call) (int, any, *APIError) {
 	if !c.repo.hasCommit(c.r.Context(), c.params["sha"]) {
 		return 0, nil, notFoundAs("Commit")

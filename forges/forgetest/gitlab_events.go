@@ -8,16 +8,15 @@ import (
 	"time"
 )
 
-// GitLab stops calling a receiver that fails: for a minute after the fourth time
-// in a row, twice as long each time, at most a day, and for good after the
-// fortieth (forge facts 2.1).
+// GitLab stops calling a receiver that fails: for a minute after the fourth time in a row, twice as long each time, at
+// most a day, and for good after the fortieth.
 const (
 	failuresTolerated = 4
 	failuresAtMost    = 40
 	longestPause      = 24 * time.Hour
 )
 
-// disabled says whether GitLab calls the webhook now.
+// disabled reports whether GitLab has stopped calling the webhook because of its failures.
 func (d gitlab) disabled() bool {
 	if d.global == nil {
 		return false
@@ -137,9 +136,8 @@ func (d gitlab) pullMessage(e event, action string, changes object, oldrev strin
 	})
 }
 
-// pullMessages: a push is told of twice within milliseconds, once for the code
-// and once for what was found out of it since; only the first names what was
-// before (cases, atlantis 3089).
+// pullMessages returns the webhooks of a merge request event. A push sends two updates: one for the commits, which names
+// the previous head, and one for the new merge status.
 func (d gitlab) pullMessages(e event) []message {
 	changes := object{}
 	switch e.action {

@@ -109,7 +109,7 @@ func (d gitlab) newPipeline(r *Repo, by *User, sha, ref, source string) *pipelin
 	return p
 }
 
-// status of a pipeline, from what counts of its jobs.
+// status returns a pipeline's status, from its jobs that were not retried.
 func (p *pipeline) status() string {
 	status := "created"
 	for _, j := range p.jobs {
@@ -149,7 +149,7 @@ func (r *Repo) branchWith(sha string) string {
 	return ""
 }
 
-// place finds or makes the pipeline of an external status.
+// statusPipeline finds or makes the pipeline of an external status.
 func (d gitlab) statusPipeline(r *Repo, by *User, sha, ref string, id int64) (*pipeline, *APIError) {
 	found := d.pipelineFor(r, sha, ref, id)
 	if ref == "" && found == nil {
@@ -181,8 +181,8 @@ type askedStatus struct {
 	PipelineID  int64   `json:"pipeline_id"`
 }
 
-// setStatus writes an external status: the one of this name and account that
-// has not ended is moved on, else a new job replaces what stands.
+// setStatus writes an external status. It updates the account's unfinished status of that name, or else adds a job that
+// replaces the earlier ones.
 func (d gitlab) setStatus(r *Repo, by *User, sha string, ask askedStatus) (*job, *APIError) {
 	check := Status{Context: ask.Name, State: ask.State, Creator: by}
 	if ask.Description != nil {
@@ -218,8 +218,7 @@ func (d gitlab) setStatus(r *Repo, by *User, sha string, ask askedStatus) (*job,
 	return moving, d.reflect(r, moving)
 }
 
-// unfinished is the external status of a name and account that a new state moves
-// on.
+// unfinished returns an account's pending or running external status of a name, or nil.
 func (p *pipeline) unfinished(name string, by *User) *job {
 	for _, j := range p.jobs {
 		if j.external && j.name == name && j.by == by && (j.state == "pending" || j.state == "running") {
@@ -239,7 +238,7 @@ func cannotMove(from, to string) *APIError {
 	return &APIError{Status: http.StatusBadRequest, Message: message}
 }
 
-// newJob adds a job; what stood under its name is retried then.
+// newJob adds a job, and marks the pipeline's earlier jobs of that name as retried.
 func (d gitlab) newJob(in *pipeline, by *User, name string) *job {
 	j := &job{id: d.nextID(), in: in, name: name, by: by, created: d.now()}
 	for _, old := range in.jobs {
@@ -262,7 +261,7 @@ func (d gitlab) clock(j *job) {
 	}
 }
 
-// reflect keeps the status that tests look at, in the words of all forges.
+// reflect mirrors a job as a commit Status, so that tests can read it as they do on the other forges.
 func (d gitlab) reflect(r *Repo, j *job) *APIError {
 	state := map[string]string{"pending": "pending", "running": "pending", "success": "success", "failed": "failure"}[j.state]
 	if state == "" {

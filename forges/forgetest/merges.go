@@ -94,8 +94,7 @@ func notMergeable() *APIError {
 
 func (p *Pull) baseTip() string { return p.Repo.refs["refs/heads/"+p.base.branch].commit }
 
-// land makes the commits of a merge and returns the last one, with all that
-// reach the base.
+// land makes the commits of a merge. It returns the new tip of the base, and all commits that the base gains.
 func (p *Pull) land(ctx context.Context, method string, by *User, base string) (string, []string, error) {
 	r := p.Repo
 	presser := p.f.presser(by)

@@ -159,8 +159,8 @@ func (p *Pull) headMoved(ctx context.Context, by *User, c refChange) error {
 	return nil
 }
 
-// baseMoved makes mergeability stale; no event is sent for that. A push that
-// carries the head is a merge.
+// baseMoved handles a push to the base branch. It makes the mergeability stale, without a webhook. If the branch now
+// contains the head, the pull request counts as merged.
 func (p *Pull) baseMoved(ctx context.Context, by *User, c refChange) error {
 	p.checked = false
 	if c.new.commit == "" || !p.Repo.isAncestor(ctx, p.head.sha, c.new.commit) {

@@ -45,8 +45,8 @@ type refChange struct {
 	old, new ref    // zero when it did not or does not exist
 }
 
-// moved compares the references with those last seen and sends the events of
-// one push by an account. The caller holds pushing and mu.
+// refsMoved compares the refs with those last seen, and sends the events of one push by an account. The caller holds
+// pushing and mu.
 func (r *Repo) refsMoved(ctx context.Context, by *User) error {
 	now, err := r.readRefs(ctx)
 	if err != nil {

@@ -140,8 +140,7 @@ func (r *Repo) SetTeamPermission(t *Team, role string) {
 	r.teamAccess[t] = role
 }
 
-// roleOf is the highest role of an account. The owner and web-flow's like are
-// not special cases anywhere else.
+// roleOf returns an account's highest role in the repository, including through teams.
 func (r *Repo) roleOf(u *User) string {
 	return r.roleWith(u, func(t *Team) string { return r.teamAccess[t] })
 }

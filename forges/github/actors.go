@@ -103,8 +103,8 @@ func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string)
 	return who, forges.NoAccess, nil
 }
 
-// TeamMember tells members: somebody who has not accepted the invitation is
-// none, and neither is anybody in a team we cannot see.
+// TeamMember reports whether a user is an active member of a team. It is false for a pending invitation, and for a team
+// that chant cannot see.
 func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, error) {
 	if !ownerPattern.MatchString(org) || !teamPattern.MatchString(team) || !loginPattern.MatchString(login) {
 		return false, fmt.Errorf("github: %q is not a member of a team @%s/%s", login, org, team)

@@ -54,8 +54,7 @@ func (c *Conn) FirstTimer(ctx context.Context, change engine.Change) (bool, erro
 	return people.FirstTimer(ctx, c, change)
 }
 
-// OpenChanges lists the open pull requests, oldest first. Oldest first because
-// one that closes while the list is read then moves no other page forward.
+// OpenChanges lists the open pull requests, oldest first.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
 	var pulls []*pullRequest
 	query := url.Values{"state": {"open"}, "sort": {"created"}, "direction": {"asc"}}
@@ -136,8 +135,8 @@ func (c *Conn) change(p *pullRequest) engine.Change {
 	return change
 }
 
-// firstTimer trusts no association it does not know. The association is no
-// authority: it only decides whether a newcomer is greeted with less.
+// firstTimer reports whether an author_association marks a newcomer. An unknown value counts as one. The association is
+// not a permission.
 func firstTimer(association string) bool {
 	switch association {
 	case "OWNER", "MEMBER", "COLLABORATOR", "CONTRIBUTOR":

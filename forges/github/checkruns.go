@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// grantAge bounds the effect of a lost webhook about new permissions.
+	// grantAge is how long it is cached that the app may write checks, in case the webhook about a change is lost.
 	grantAge = 24 * time.Hour
-	// denialAge outlasts a token that was made before the permission was granted.
+	// denialAge is how long it is cached that the app may not. It outlasts a token that was made before the permission
+	// was granted.
 	denialAge = time.Hour
 )
 
@@ -94,7 +95,7 @@ func checkBody(sha string, check forges.Check) gogithub.CreateCheckRunOptions {
 	return body
 }
 
-// isOwnCheck goes by name, because a CI job does not know the server's app.
+// isOwnCheck reports whether a check run is chant's. It goes by name, because a CI job does not know the server's app.
 func isOwnCheck(r *gogithub.CheckRun) bool {
 	return r.GetName() == engine.DetailsCheck && !ofActions(r)
 }

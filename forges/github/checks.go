@@ -151,7 +151,7 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 	}, nil
 }
 
-// written makes sure of a write: a redirect that lost it answers without an id.
+// written returns an error unless the response to a write has an ID. It has none if a redirect dropped the write.
 func written(what string, id int64) error {
 	if id <= 0 {
 		return fmt.Errorf("%s: GitHub's response has no ID", what)

@@ -233,8 +233,7 @@ func (r rawComment) number() int {
 	return n
 }
 
-// React answers a comment without words. GitHub takes a reaction twice without
-// complaint; on a review body it takes none.
+// React adds a reaction to a comment. Adding it twice is harmless. GitHub has no reactions on a review's body.
 func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRef, r forges.Reaction) error {
 	if ref.Kind == engine.Review {
 		return fmt.Errorf("reacting to a review: %w", forges.ErrNotSupported)

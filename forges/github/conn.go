@@ -56,8 +56,7 @@ const (
 	maxPages = 100
 )
 
-// request is one call. What names it in errors, needs is the permission it
-// takes when the answer does not say.
+// request is one API call. what names it in errors, and needs is the permission to report if a refusal names none.
 type request struct {
 	what, needs  string
 	method, path string

@@ -1,7 +1,5 @@
-// Package github is the adapter to GitHub and GitHub Enterprise Server over
-// go-github. It asks and tells what forges.Forge says, maps every answer to
-// chant's vocabulary and every refusal to the typed errors of forges, and
-// decides nothing. It never retries a write.
+// Package github implements forges.Forge for GitHub and GitHub Enterprise Server with go-github. It converts responses to
+// chant's types and refusals to the errors of package forges. It decides nothing, and never retries a write.
 //
 // GitHub documents its routes by repository name, and another repository can take
 // over a name. A name is therefore checked against the ID before it is used.
@@ -75,8 +73,8 @@ type Connections struct {
 	installs map[string]served // by repository key
 }
 
-// served is which installation serves a repository, until it is asked again:
-// a transfer moves a repository to another one without a word to the app.
+// served caches which installation serves a repository. It expires, because a transfer moves the repository to another
+// installation without telling the app.
 type served struct {
 	id    int64
 	owner string
@@ -182,7 +180,7 @@ func (all *Connections) remember(key string, in *gogithub.Installation) {
 	all.installs[key] = served{in.GetID(), in.GetAccount().GetLogin(), all.config.Now().Add(servedFor)}
 }
 
-// confirm extends what is known of a repository's installation while its owner is unchanged.
+// confirm renews a repository's cached installation, if the repository's owner is unchanged.
 func (all *Connections) confirm(repo engine.Repo) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -208,8 +206,8 @@ func (all *Connections) Installation(id int64) forges.Forge {
 	return conn
 }
 
-// Moved drops which installation serves a repository: it may be another one since
-// a transfer. To be called when it is not found any more.
+// Moved drops a repository's cached installation, which a transfer may have changed. Call it when the repository is no
+// longer found.
 func (all *Connections) Moved(repo engine.Repo) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -235,7 +233,7 @@ func (all *Connections) Forget(id int64) {
 
 func scope(id int64) string { return fmt.Sprintf("installation %d", id) }
 
-// connect stacks the layers between one credential and the network.
+// connect returns a connection that authenticates with the tokens of source.
 func (all *Connections) connect(id int64, source tokenSource) *Conn {
 	header := func(ctx context.Context) (string, error) {
 		token, err := source.token(ctx)

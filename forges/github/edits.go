@@ -13,8 +13,8 @@ const editsQuery = `query($ids: [ID!]!) { nodes(ids: $ids) { id ... on Comment {
 // maxNodes is GraphQL's own bound on ids in one query.
 const maxNodes = 100
 
-// edited tells by node id which comments were edited. A comment that cannot be
-// read is an error: who asks must not count what may have been changed.
+// edited reports, by node ID, which comments were edited. A comment that cannot be read is an error, so that an edited
+// one never passes for unedited.
 func (c *Conn) edited(ctx context.Context, raw []rawComment) (map[string]bool, error) {
 	edited := map[string]bool{}
 	for chunk := range slices.Chunk(raw, maxNodes) {

@@ -121,6 +121,6 @@ func (c *Conn) lastName(repo engine.Repo) (last engine.Repo, fresh bool) {
 	if !ok {
 		return repo, false
 	}
-	// A caller with another name may know of a rename.
+	// If the caller's name differs from the cached one, the repository may have been renamed, so verify it again.
 	return known.repo, known.repo == repo && c.all.config.Now().Sub(known.at) < verifiedFor
 }

@@ -48,7 +48,8 @@ func (t *appToken) awaitToken(ctx context.Context, token string) error {
 	return nil
 }
 
-// unknownToken makes a request that every installation token may make. The token's real use reports any other failure.
+// unknownToken reports whether GitHub does not know a token yet, by making a request that every installation token may
+// make. Other failures are left for the token's real use to report.
 func (all *Connections) unknownToken(ctx context.Context, token string) bool {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, all.api.String()+"installation/repositories?per_page=1", nil)
 	if err != nil {

@@ -39,7 +39,7 @@ func (c *Conn) Installed(ctx context.Context) (repos []engine.Repo, _ error) {
 	return repos, err
 }
 
-// accessible includes archived repositories.
+// accessible lists the repositories that the credential can access, including archived ones.
 func (c *Conn) accessible(ctx context.Context) (repos []*gogithub.Repository, _ error) {
 	const what = "listing repositories"
 	if c.all.app == nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// pullRequest adds the stack, which go-github lacks. It is zero for a pull request in none.
+// pullRequest is go-github's pull request with the field stack, which that lacks. Stack is zero for a pull request that
+// is in no stack.
 type pullRequest struct {
 	gogithub.PullRequest
 

@@ -20,9 +20,8 @@ func emoji(r forges.Reaction) string {
 	return string(r)
 }
 
-// React awards an emoji to a note on a merge request; a note on a commit takes
-// none through the API. GitLab answers 404 to an emoji awarded twice, so what
-// stands is read first.
+// React awards an emoji to a note on a merge request; a note on a commit takes none through the API. GitLab answers 404
+// to an emoji awarded twice, so it reads the existing ones first.
 func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRef, r forges.Reaction) error {
 	what := fmt.Sprintf("reacting to %s %d", ref.Kind, ref.ID)
 	if ref.Kind == engine.CommitComment || ref.Kind == engine.Review {
@@ -128,7 +127,7 @@ func (c *Conn) replyOnCommit(ctx context.Context, repo engine.Repo, ref engine.C
 	return forges.Note{ID: made.ID, Body: made.Body}, written(what, made.ID)
 }
 
-// threadOf is the discussion a note stands in: a note does not name its own.
+// threadOf returns the ID of the discussion that has a note, because the note does not name it.
 func threadOf(discussions []*gogitlab.Discussion, id int64, what string) (string, error) {
 	for _, d := range discussions {
 		if slices.ContainsFunc(d.Notes, func(n *gogitlab.Note) bool { return n.ID == id }) {

@@ -71,9 +71,8 @@ func noApprovals(what string) error {
 	return fmt.Errorf("%s: this GitLab has no approvals, so no review rule can be met here: %w", what, forges.ErrNotSupported)
 }
 
-// Authors are the accounts behind a merge request's commits. GitLab joins a
-// commit's author with an account, never its committer: who committed has the
-// account of a commit they are the author of, by the address, or is looked up.
+// Authors returns the accounts behind a merge request's commits. GitLab maps only a commit's author to an account, so a
+// committer is matched by address with those authors, or else looked up.
 func (c *Conn) Authors(ctx context.Context, repo engine.Repo, number int) (forges.Authors, error) {
 	mr, err := c.read(ctx, repo, number)
 	if err != nil {

@@ -21,14 +21,14 @@ const (
 	maxPages = 100
 )
 
-// What calls need beside the scope api, as GitLab names roles.
+// The scope and role that calls need, for error messages.
 const (
 	needsRead   = "the scope api and the role Reporter"
 	needsStatus = "the scope api and the role Developer, on a protected branch's pipeline the right to push or merge there"
 )
 
-// answered maps what a call of the client answered. What names the call in
-// errors, needs is what it takes.
+// answered returns a function that takes the results of a client call and gives its error a type. what names the call in
+// errors, and needs is the permission that it requires.
 func answered[T any](what, needs string) func(T, *gogitlab.Response, error) (T, error) {
 	return func(out T, _ *gogitlab.Response, err error) (T, error) {
 		if err != nil {
@@ -60,7 +60,7 @@ func list[T any](what, needs string, read func(gogitlab.ListOptions) ([]T, *gogi
 	return nil, fmt.Errorf("%s: more than %d pages", what, maxPages)
 }
 
-// with ends a call when ctx does.
+// with returns the request option that cancels a call with ctx.
 func with(ctx context.Context) gogitlab.RequestOptionFunc { return gogitlab.WithContext(ctx) }
 
 // typed maps client-go's errors to those of forges. Rate limits come typed from
@@ -89,8 +89,8 @@ func typed(what, needs string, err error) error {
 	return fmt.Errorf("%s: GitLab answered %d: %s", what, refused.Response.StatusCode, refused.Message)
 }
 
-// written makes sure of a write: a note of nothing but quick actions is answered
-// without an id, and so is a redirect that lost what was sent.
+// written returns an error unless the response to a write has an ID. It has none for a note with only quick actions, or
+// if a redirect dropped the write.
 func written(what string, id int64) error {
 	if id <= 0 {
 		return fmt.Errorf("%s: GitLab's response has no ID", what)
@@ -105,8 +105,8 @@ var (
 	shaPattern   = regexp.MustCompile(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 )
 
-// project is the number of a repository; one that has none yet is asked for by
-// its path, which may be a former one.
+// project returns a repository's project ID. If repo has none, it looks the project up by its path, which may be a former
+// one.
 func (c *Conn) project(ctx context.Context, repo engine.Repo) (int64, error) {
 	if repo.Instance != c.Instance() {
 		return 0, fmt.Errorf("gitlab: %s is not on %s", repo.Key(), c.Instance())
@@ -121,7 +121,7 @@ func (c *Conn) project(ctx context.Context, repo engine.Repo) (int64, error) {
 	return found.ID, nil
 }
 
-// mergeRequest is the project of a merge request whose number is checked.
+// mergeRequest checks a merge request's number, and returns the project ID and the number as the client takes them.
 func (c *Conn) mergeRequest(ctx context.Context, repo engine.Repo, number int) (pid, iid int64, err error) {
 	if number <= 0 {
 		return 0, 0, fmt.Errorf("gitlab: %d is not a merge request number", number)
@@ -130,7 +130,7 @@ func (c *Conn) mergeRequest(ctx context.Context, repo engine.Repo, number int) (
 	return pid, int64(number), err
 }
 
-// commit is the project of a commit whose sha is checked.
+// commit checks the form of a commit ID, and returns the project ID.
 func (c *Conn) commit(ctx context.Context, repo engine.Repo, sha string) (int64, error) {
 	if !shaPattern.MatchString(sha) {
 		return 0, fmt.Errorf("gitlab: %q is not a commit sha", sha)
@@ -145,7 +145,7 @@ func checkLogin(login string) error {
 	return nil
 }
 
-// checkPath refuses a path that would leave its place.
+// checkPath refuses a malformed path of a group or project, such as one with "..".
 func checkPath(path string) error {
 	if !pathPattern.MatchString(path) || strings.Contains(path, "..") {
 		return fmt.Errorf("gitlab: %q is not a path of a group or project", path)

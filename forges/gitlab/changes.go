@@ -50,10 +50,8 @@ func (c *Conn) read(ctx context.Context, repo engine.Repo, number int) (*gogitla
 	return mr, err
 }
 
-// OpenChanges lists the open merge requests, oldest first. Oldest first because
-// one that closes while the list is read then moves no other page forward. What
-// only a merge request read alone tells is left out: the base's sha, whether the
-// author is a bot or new here.
+// OpenChanges lists the open merge requests, oldest first. A list lacks the base's commit, and whether the author is a
+// bot or a newcomer. Change reads those.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
 	pid, err := c.project(ctx, repo)
 	if err != nil {

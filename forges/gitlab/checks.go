@@ -16,9 +16,8 @@ import (
 // ownPrefix begins the name of every status of ours.
 const ownPrefix = "chant/"
 
-// CheckRuns lists the jobs and external statuses of a commit, over all of its
-// pipelines, their children and older attempts too. Our own statuses are left
-// out: a pattern that means every job must not wait for what waits for it.
+// CheckRuns lists the jobs and external statuses of a commit, over all of its pipelines, their children and older
+// attempts too. Our own statuses are left out: a pattern that requires every job would make chant wait for itself.
 func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
 	statuses, err := c.statuses(ctx, repo, sha)
 	if err != nil {
@@ -58,9 +57,8 @@ func checkRun(s *gogitlab.CommitStatus) green.CheckRun {
 	return run
 }
 
-// conclusion of a job: one that waits for a person or a time has none yet, and
-// neither has one whose state we do not know. A failure that the pipeline allows
-// is a failure still: the declaration alone says what may fail.
+// conclusion converts a job's state to a check run's status and conclusion. A manual, scheduled or unknown state has no
+// conclusion. A failure that the pipeline allows still counts, because only the declaration says what may fail.
 func conclusion(state string) (status, conclusion string) {
 	const completed = "completed"
 	switch state {

@@ -90,8 +90,8 @@ func (c *Conn) commitDiscussions(ctx context.Context, repo engine.Repo, sha stri
 		})
 }
 
-// RecentComments lists the notes on a merge request, oldest first. Inline ones
-// are among them and of the same kind: all of one merge request have one address.
+// RecentComments lists the notes on a merge request, oldest first. That includes inline notes, which get the same kind
+// because the API addresses all notes alike.
 func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int) ([]forges.Comment, error) {
 	return c.onPull(ctx, repo, number, c.comments)
 }
@@ -173,8 +173,8 @@ func plainComments(_ context.Context, notes []*gogitlab.Note, page string) ([]fo
 	return all, nil
 }
 
-// edited tells which notes were. One that nothing happened to since it was
-// written was not; for the others GitLab is asked what it was.
+// edited reports, by ID, which notes were edited. It asks GraphQL only about the notes that were updated since their
+// creation.
 func (c *Conn) edited(ctx context.Context, notes []*gogitlab.Note) (map[int64]bool, error) {
 	edited := map[int64]bool{}
 	var touched []int64

@@ -1,7 +1,5 @@
-// Package gitlab is the adapter to GitLab over client-go. It asks and tells
-// what forges.Forge says, maps every answer to chant's vocabulary and every
-// refusal to the typed errors of forges, and decides nothing. It never retries
-// a request.
+// Package gitlab implements forges.Forge for GitLab with client-go. It converts responses to chant's types and refusals
+// to the errors of package forges. It decides nothing, and never retries a request.
 //
 // A pull request is a merge request here and its number the iid. Every request
 // names the project by its number: GitLab refuses writes under a former path,
@@ -130,9 +128,8 @@ func rootURL(c Config) (*url.URL, error) {
 	return u, nil
 }
 
-// stack are the layers between the client and the network. GitLab takes every
-// kind of token as a bearer token; its own header would follow a redirect to
-// another host.
+// stack returns the client's HTTP transport. It sends the token as a bearer token, because GitLab's own token header
+// would follow a redirect to another host.
 func stack(c Config, root *url.URL) http.RoundTripper {
 	tr := transport.Authenticate(transport.Bound(c.Transport, maxBody), root, func(context.Context) (string, error) {
 		return "Bearer " + c.Token, nil
@@ -141,8 +138,8 @@ func stack(c Config, root *url.URL) http.RoundTripper {
 	return transport.NewCache(cacheSize).Conditional(tr, "token")
 }
 
-// unlimited stands in for the limiter that client-go makes of the first answer,
-// without a lock. Our transport obeys GitLab's own word.
+// unlimited replaces client-go's rate limiter, which client-go would create from the first response without a lock.
+// chant's transport handles rate limits itself.
 type unlimited struct{}
 
 func (unlimited) Wait(context.Context) error { return nil }

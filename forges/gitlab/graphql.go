@@ -10,8 +10,8 @@ import (
 	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 )
 
-// graphql asks what REST does not tell. The client's own call would leave out
-// the path of an instance that does not stand at its host's root.
+// graphql runs a GraphQL query. It builds the request itself, because client-go's method drops the path of an instance
+// that is not at its host's root.
 func graphql[T any](ctx context.Context, c *Conn, what, query string, variables map[string]any) (T, error) {
 	var none T
 	var answer struct {
@@ -37,9 +37,9 @@ func graphql[T any](ctx context.Context, c *Conn, what, query string, variables 
 // maxNotes keeps a query below GitLab's bound on its complexity, 250.
 const maxNotes = 50
 
-// editedNotes tells which notes were edited. REST does not: its time of update
-// moves with a reaction too, and lastEditedAt falls back to it. A note that cannot be read is
-// an error: who asks must not count what may have been changed.
+// editedNotes reports, by ID, which notes were edited. REST cannot tell: a reaction moves the update time too, and
+// GraphQL's lastEditedAt falls back to that time. A note that cannot be read is an error, so that an edited one never
+// passes for unedited.
 func (c *Conn) editedNotes(ctx context.Context, ids []int64) (map[int64]bool, error) {
 	const what = "reading when comments were edited"
 	var query strings.Builder

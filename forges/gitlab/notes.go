@@ -44,9 +44,8 @@ func (c *Conn) allNotes(ctx context.Context, repo engine.Repo, number int) ([]*g
 		})
 }
 
-// public tells a person's note that everybody sees who sees the place. An
-// internal one is read by fewer people than see what it would do, and GitLab's
-// own hold words of people who did not write them there.
+// public reports whether a note is neither internal nor a system note. An internal note has fewer readers than the effect
+// of its command would, and a system note quotes text that its author wrote elsewhere.
 func public(n *gogitlab.Note) bool { return !n.System && !n.Internal }
 
 // own is the first of some notes that our own account wrote and that begins with

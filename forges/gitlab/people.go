@@ -89,9 +89,8 @@ func (c *Conn) user(ctx context.Context, login string) (*gogitlab.User, error) {
 	return nil, fmt.Errorf("%s: %w", what, forges.ErrNotFound)
 }
 
-// seenFor is how long an account is known by its name after an answer gave both:
-// about as long as one decision takes, which reads who approved and then what they
-// may do.
+// seenFor is how long an account's ID is cached by its login. It about covers one decision, which reads who approved and
+// then their permissions.
 const seenFor = 5 * time.Second
 
 type seen struct {
@@ -99,7 +98,7 @@ type seen struct {
 	at time.Time
 }
 
-// saw keeps an account that an answer names.
+// saw caches the ID of an account in a response, by its login.
 func (c *Conn) saw(u *gogitlab.BasicUser) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -168,7 +167,7 @@ func (c *Conn) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (
 		known.ID = id
 	}
 	if known.ID > 0 {
-		// Who turns out to be no member is looked up all the same.
+		// If this finds no membership, the full lookup below still runs.
 		now, granted, _, err := c.granted(ctx, repo, known)
 		if err != nil || granted != forges.NoAccess {
 			return now, granted, err
@@ -223,9 +222,8 @@ func permission(level int) forges.Permission {
 	return forges.NoAccess
 }
 
-// TeamMember tells the members of the group org/team itself. Who only inherits
-// membership from a group above it was put into that one, not into the team.
-// Nobody is in a group we cannot see.
+// TeamMember reports whether a user is a direct member of the group org/team. Membership that is inherited from a parent
+// group does not count. It is false for a group that chant cannot see.
 func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, error) {
 	group := org + "/" + team
 	if err := errors.Join(checkPath(group), checkLogin(login)); err != nil {

@@ -24,9 +24,9 @@ func (p pipeline) holds(s *gogitlab.CommitStatus) bool {
 	return s.SHA == p.sha && (p.id == 0 || s.PipelineID == p.id) && (p.ref == "" || s.Ref == p.ref)
 }
 
-// place finds the pipeline for a commit's statuses, and lists those that chant wrote.
-// For an open merge request it is the current head pipeline, the only one that blocks a
-// merge. A merged results pipeline has another commit. Other statuses stay together.
+// place returns the pipeline to write a commit's status to, and the statuses that chant has written. For an open merge
+// request that is its head pipeline, the only one that blocks a merge, which may run on a merged results commit.
+// Otherwise it is the pipeline of chant's earlier statuses, if there is one.
 func (c *Conn) place(ctx context.Context, repo engine.Repo, pid int64, sha, name string) (pipeline, []*gogitlab.CommitStatus, error) {
 	own, err := c.ownStatuses(ctx, repo, sha, name)
 	if err != nil {

@@ -60,7 +60,7 @@ func (c *Conn) Installed(ctx context.Context) ([]engine.Repo, error) {
 		return c.client.Projects.ListProjects(&gogitlab.ListProjectsOptions{
 			ListOptions: o, Membership: new(true), Archived: new(false), Simple: new(true),
 			MinAccessLevel: new(gogitlab.DeveloperPermissions),
-			// One that is made while the list is read then moves no other.
+			// In this order, a project that is created during the listing moves no other to another page.
 			OrderBy: new("id"), Sort: new("asc"),
 		}, with(ctx))
 	})

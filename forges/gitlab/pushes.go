@@ -50,7 +50,8 @@ func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter
 
 var (
 	pushNote = regexp.MustCompile(`^added \d+ commits?\n`)
-	// previousHead ends the note, where no commit's title can be.
+	// previousHead matches the head before a push. It is anchored at the note's end, where no commit title can imitate
+	// it.
 	previousHead = regexp.MustCompile(`start_sha=([0-9a-f]+)\)$`)
 )
 

@@ -17,8 +17,8 @@ import (
 // SetStatus writes an external status, which GitLab stores as a job in a pipeline.
 // The place method chooses that pipeline.
 //
-// GitLab takes no state twice and no new text for the one that stands, so what
-// stands is read first and the way there may take two writes.
+// GitLab refuses to set a status to the state that it already has, even with a new text. So this reads the current status
+// first, and may need two writes.
 func (c *Conn) SetStatus(ctx context.Context, repo engine.Repo, sha string, s forges.Status) error {
 	pid, err := c.commit(ctx, repo, sha)
 	if err != nil {
@@ -53,8 +53,8 @@ func (c *Conn) setIn(ctx context.Context, repo engine.Repo, pid int64, at pipeli
 	return nil
 }
 
-// anotherWrote tells what a write came to that another of ours was faster than: it
-// said the same, or something that the next try starts from.
+// anotherWrote handles a status write that lost a race with another of chant's. It returns nil if the other wrote the
+// same status, and otherwise an error, so that the caller tries again.
 func (c *Conn) anotherWrote(ctx context.Context, repo engine.Repo, at pipeline, s forges.Status) error {
 	own, err := c.ownStatuses(ctx, repo, at.sha, s.Context)
 	if err != nil {
@@ -85,8 +85,8 @@ func (c *Conn) Status(ctx context.Context, repo engine.Repo, sha, name string) (
 	}, nil
 }
 
-// ownStatuses lists what our own account wrote under a name or any other of
-// ours, oldest first. Jobs that run in its name are none of ours.
+// ownStatuses lists the statuses by chant's account that have the given name or ownPrefix, oldest first. That leaves out
+// CI jobs that run under the account.
 func (c *Conn) ownStatuses(ctx context.Context, repo engine.Repo, sha, name string) ([]*gogitlab.CommitStatus, error) {
 	all, err := c.statuses(ctx, repo, sha)
 	if err != nil {
@@ -112,8 +112,8 @@ func newest(own []*gogitlab.CommitStatus, at pipeline, name string) *gogitlab.Co
 	return nil
 }
 
-// state of a status of ours as it stands; canceled is a step of ours between two
-// texts and nothing that anybody said.
+// state converts GitLab's state of one of chant's statuses. chant sets canceled only as a step between two pending texts;
+// see steps.
 func state(gitlab string) forges.StatusState {
 	switch gitlab {
 	case "success":
@@ -126,10 +126,9 @@ func state(gitlab string) forges.StatusState {
 	return forges.StatusPending
 }
 
-// steps are the states to write, in order, to get from what stands, nil when
-// nothing does, to what is wanted. A pending status gets a new text by running,
-// and a running one only by being canceled first: success or failed, however
-// short, could let somebody merge.
+// steps returns the states to write, in order, to get from the current status, which may be nil, to the wanted one. To
+// change its text, a pending status must become running, and a running one must be canceled first. Passing through
+// success or failed, however briefly, could let somebody merge.
 func steps(stands *gogitlab.CommitStatus, wanted forges.Status) []gogitlab.BuildStateValue {
 	switch wanted.State {
 	case forges.StatusSuccess:

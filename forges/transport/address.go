@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Address reads where a forge's API is: plain http or https, and no credentials
-// in it, for they would show in errors. Its path ends with a slash.
+// Address parses the URL of a forge's API, and makes its path end with a slash. It must be http or https, and have no
+// credentials, which would show in errors.
 func Address(text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil {
@@ -17,8 +17,7 @@ func Address(text string) (*url.URL, error) {
 	return u, nil
 }
 
-// Root is where a forge is whose API is at text, which must end with path; it has
-// no slash at its end.
+// Root returns a forge's base URL, without a trailing slash: the API's URL, text, without its suffix path.
 func Root(text, path string) (*url.URL, error) {
 	u, err := Address(text)
 	if err != nil {

@@ -91,7 +91,8 @@ func (l *limiter) passed() {
 	l.streak = 0
 }
 
-// judge reads a refusal and puts its body back when it is no rate limit.
+// judge returns the rate limit that a 403 or 429 reports, and records it. For any other 403 it returns nil, and leaves
+// the body readable.
 func (l *limiter) judge(resp *http.Response) (*forges.RateLimited, error) {
 	start, err := io.ReadAll(io.LimitReader(resp.Body, maxRefusal))
 	if err != nil {

@@ -45,10 +45,8 @@ func event(d webhooks.Delivery, p *payload) (engine.Event, error) {
 
 type decodeFunc func(webhooks.Delivery, *payload) (engine.Event, error)
 
-// repositoryEvent is the decoder of an event that belongs to a repository, nil
-// for one we do not use. The field that names it is coarse, and the one beside it
-// that names the type is not needed: action and members tell the rest. Types are
-// understood too, for the forges have moved names from one to the other.
+// repositoryEvent returns the decoder of a repository's event, or nil for one that chant does not use. It also accepts
+// the finer names of the Event-Type header, because versions have moved names between that and the Event header.
 func repositoryEvent(name string) decodeFunc {
 	switch name {
 	case "pull_request", "pull_request_sync":
@@ -77,8 +75,7 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		return decode.Moved(d, p.PullRequest, p.Head, p.HeadRepo)
 	case "edited":
 		if p.TitleChanged || p.BaseChanged {
-			// A draft is one by its title, and which prefixes make one the
-			// instance decides.
+			// A new title may change the draft state, because the instance marks drafts by a prefix of its own choice.
 			return decode.Moved(d, p.PullRequest, p.Head, p.HeadRepo)
 		}
 		return decode.Unused(d, "only the description changed")
@@ -88,8 +85,8 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
-// reviewed: who reviewed what, and which text may hold commands, is read from
-// the forge; the delivery has neither id nor commit of the review.
+// reviewed decodes a review. The delivery has neither the review's ID nor its commit, so the handler must read the review
+// from the forge.
 func reviewed(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.PullRequest <= 0 {
 		return nil, decode.Missing(d, "pull_request.number")
@@ -124,8 +121,8 @@ func push(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Pushed(d, p.Ref, p.Before, p.After)
 }
 
-// refChanged: of a branch that appears a push comes too, and says more; of one
-// that vanishes none does.
+// refChanged decodes a create or delete event. It ignores a new branch, whose push event says more. A deleted branch has
+// no push event.
 func refChanged(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.Ref == "" {
 		return nil, decode.Missing(d, "ref")

@@ -9,9 +9,8 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/decode"
 )
 
-// familyOf is how the header fields of the sender begin. Forgejo sends those of
-// Gitea too, and both send those of GitHub, so Forgejo's own decide and GitHub's
-// are never looked at.
+// familyOf returns the prefix of the sender's own headers. Forgejo also sends Gitea's, and both send GitHub's, so it
+// looks for Forgejo's first and never uses GitHub's.
 func familyOf(h http.Header) string {
 	if h.Get("X-Forgejo-Event") != "" {
 		return "X-Forgejo-"
@@ -49,8 +48,8 @@ func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return engine.ChecksChanged{Repo: d.Repo, Commit: sha}, nil
 }
 
-// sender is who caused the event. That of a workflow is who started it, maybe
-// we; how it went is nobody's own act.
+// sender returns who caused the event. It is zero for a workflow event, whose sender only started the run and may be
+// chant itself, which ignores its own events.
 func (p *payload) sender(event string) engine.Actor {
 	if event == "workflow_run" || event == "workflow_job" {
 		return engine.Actor{}

@@ -28,8 +28,8 @@ func pullRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
-// pullRequestReview: a review with text may hold commands; whoever handles
-// them settles the pull request too, so its verdict is not lost.
+// pullRequestReview decodes a review. One with text may hold commands, so it becomes a CommandPosted that also carries
+// the verdict.
 func pullRequestReview(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.PullRequest <= 0 {
 		return nil, decode.Missing(d, "pull_request.number")
@@ -101,8 +101,8 @@ func push(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Pushed(d, p.Ref, p.Before, p.After)
 }
 
-// refChanged: create and delete carry a short name and no commit. For a branch
-// the push that always comes with them says more.
+// refChanged decodes a create or delete event, which has a short name and no commit. It ignores branches, whose push
+// event says more.
 func refChanged(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if p.Ref == "" {
 		return nil, decode.Missing(d, "ref")

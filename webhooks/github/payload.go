@@ -5,8 +5,8 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/decode"
 )
 
-// payload is the union of what we read of any event; what an event does not
-// carry stays zero. Shas, texts and states in it only say where to look again.
+// payload has every field that chant reads of any event. Those that an event lacks stay zero. Its commits, texts and
+// states are only hints about what to read from the forge.
 type payload struct {
 	Action, Ref, RefType, Before, After, SHA string
 
@@ -67,7 +67,7 @@ func (p *post) wanted() decode.Wanted {
 	}
 }
 
-// member is where a member of the body goes, nil for one we do not want.
+// member returns where to decode a top-level JSON member of the body, or nil to skip it.
 func (p *payload) member(name string) any {
 	switch name {
 	case "action":

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/decode"
 )
 
-// verify compares the one signature that is taken with what each secret makes.
-// X-Hub-Signature, SHA-1, is sent beside it and never a substitute.
+// verify checks X-Hub-Signature-256 against each secret. It never accepts the SHA-1 X-Hub-Signature that is sent beside
+// it.
 func verify(secrets [][]byte, h http.Header, body []byte) error {
 	if err := decode.CheckRoute(h, engine.GitHub); err != nil {
 		return err

@@ -117,15 +117,15 @@ func (k hook) event(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	case p.Kind != k.kind:
 		return nil, fmt.Errorf("a %s delivery of kind %.32q, want %q: remove the custom template of the webhook", d.Event, p.Kind, k.kind)
 	case d.Repo.ID == 0:
-		// The hooks of groups once left out the id. What is asked of us and what we
-		// say is by id, so nothing could follow; refusing would disable the hook.
+		// Older group webhooks omit the project's ID, without which chant can do nothing. An error would make GitLab
+		// disable the webhook.
 		return decode.Unused(d, "names no project by id and path")
 	}
 	return k.toEvent(d, p)
 }
 
-// sender is who caused the event. That of a pipeline or job is who started it,
-// maybe we; how it went is nobody's own act.
+// sender returns who caused the event. It is zero for a pipeline or job, whose sender only started it and may be chant
+// itself, which ignores its own events.
 func (p *payload) sender(event string) engine.Actor {
 	switch hookOf(event).kind {
 	case "pipeline", "build":

@@ -30,8 +30,8 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 		if p.Attributes.System { // a push has reset approvals, and the sender is the pusher
 			return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
 		}
-		// Which of them comes depends on rules and tier; approvals are read from
-		// the forge.
+		// Which of these actions GitLab sends depends on its approval rules and tier, so the approvals themselves are
+		// read from the forge.
 		withdraws := strings.HasPrefix(d.Action, "un")
 		verdict := engine.Verdict{Reviewer: d.Sender, Approves: !withdraws, Withdraws: withdraws, WhileOpen: p.Attributes.State == "opened"}
 		return engine.ReviewChanged{Repo: d.Repo, Number: number, Verdict: verdict}, nil
@@ -100,9 +100,8 @@ func job(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return checks(d, p.Ref, p.JobSHA, p.JobStatus)
 }
 
-// checks: a merge train has no hook of its own. The ref of a job says that it
-// runs for one, and while it runs the train waits for every status it requires;
-// a pipeline hook names the source branch instead.
+// checks decodes a pipeline or job event. A merge train has no webhook of its own, so an unfinished job on a train's ref
+// is the request for chant's statuses. A pipeline event names the source branch instead.
 func checks(d webhooks.Delivery, ref, sha, status string) (engine.Event, error) {
 	ofTrain := strings.HasPrefix(ref, "refs/merge-requests/") && strings.HasSuffix(ref, "/train")
 	ended := slices.Contains([]string{"success", "failed", "canceled", "skipped"}, status)

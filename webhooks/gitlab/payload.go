@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/decode"
 )
 
-// payload is the union of what we read of any event; what an event does not
-// carry stays zero. Shas, texts and states in it only say where to look again.
+// payload has every field that chant reads of any event. Those that an event lacks stay zero. Its commits, texts and
+// states are only hints about what to read from the forge.
 type payload struct {
 	Kind, Ref, Before, After string
 	Pipeline                 bool // set before decoding
@@ -62,7 +62,7 @@ type attributes struct {
 	Internal, System, Tag            bool
 }
 
-// member is where a member of the body goes, nil for one we do not want.
+// member returns where to decode a top-level JSON member of the body, or nil to skip it.
 func (p *payload) member(name string) any {
 	switch name {
 	case "ref":
@@ -99,8 +99,8 @@ func (p *payload) member(name string) any {
 	return p.place(name)
 }
 
-// place is member for an event we do not use: where it happened and who did it.
-// Its other members may hold anything.
+// place is like member, for an event that chant does not use. It decodes only the kind, the project and the user, because
+// other members may have any type.
 func (p *payload) place(name string) any {
 	switch name {
 	case "object_kind":
@@ -133,9 +133,8 @@ func (p *payload) repo(instance engine.Instance) engine.Repo {
 	return engine.Repo{Instance: instance, ID: id, Owner: path[:slash], Name: path[slash+1:]}
 }
 
-// clonedFrom is the path in git@host:group/project.git and in
-// ssh://git@host:22/group/project.git: of the addresses of a project the ones
-// that never begin with the path of the instance.
+// clonedFrom returns the project's path in git@host:group/project.git or ssh://git@host:22/group/project.git. Unlike web
+// addresses, these never include the instance's own path prefix.
 func clonedFrom(address string) string {
 	if rest, ok := strings.CutPrefix(address, "ssh://"); ok {
 		_, address, _ = strings.Cut(rest, "/")
@@ -145,8 +144,8 @@ func clonedFrom(address string) string {
 	return strings.TrimSuffix(address, ".git")
 }
 
-// moved reports an update of the head, the target branch or the draft state.
-// Whether the title was that of a draft only the instance knows.
+// moved reports whether an update changed the head, the target branch or the draft state. Any new title counts, because
+// only the instance knows which titles mark a draft.
 func (p *payload) moved() bool {
 	return p.Attributes.OldRev != "" || bool(p.TargetChanged || p.TitleChanged || p.DraftChanged || p.WIPChanged)
 }

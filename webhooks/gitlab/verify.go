@@ -39,7 +39,8 @@ func secretError(i int, err error) error {
 	return fmt.Errorf("webhook secret %d of GitLab: %w; copy the signing token again", i+1, err)
 }
 
-// verifyToken compares digests, which are of one length whatever the tokens are.
+// verifyToken checks X-Gitlab-Token against the secret tokens. It compares hashes, so that the time does not reveal a
+// token's length.
 func verifyToken(tokens [][]byte, h http.Header) error {
 	token, err := decode.One(h, "X-Gitlab-Token")
 	if err != nil {

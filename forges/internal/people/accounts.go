@@ -52,7 +52,7 @@ func Pushes(read func(page int) (pushes []forges.Push, more bool, err error)) it
 	}
 }
 
-// Exists turns the error of a lookup into its answer.
+// Exists reports whether a lookup found its object. ErrNotFound gives false, and any other error is returned.
 func Exists(err error) (bool, error) {
 	if errors.Is(err, forges.ErrNotFound) {
 		return false, nil

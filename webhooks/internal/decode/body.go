@@ -18,10 +18,8 @@ type Present bool
 // for a value, Wanted for an object of its own.
 type Wanted map[string]any
 
-// Body reads the whole body as JSON and takes what we want; member is where a
-// member of the outermost object goes, nil for one we do not want. Bodies are
-// large and we want little: what is not wanted is checked and skipped, never
-// built. The error names the forge, as people write it, and the member.
+// Body decodes selected members of a JSON body. member returns where to decode a top-level member, or nil to skip it.
+// Bodies are large, so skipped members are only checked, never built. The error names the forge and the member.
 func Body(forge string, body []byte, member func(name string) any) error {
 	broken := func(err error) error {
 		return fmt.Errorf("the body is not the JSON %s documents: %w", forge, err)
@@ -48,8 +46,7 @@ func textDecoder(text []byte) *jsontext.Decoder {
 	return jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 }
 
-// read takes members of the object dec stands before to where target says, in
-// one pass to its end.
+// read decodes the next object of dec in one pass. target returns where to decode each member.
 func read(dec *jsontext.Decoder, target func(name string) any) error {
 	if _, err := dec.ReadToken(); err != nil {
 		return err
@@ -67,8 +64,7 @@ func read(dec *jsontext.Decoder, target func(name string) any) error {
 	return err
 }
 
-// next gives a wanted member away once: of members that share a name the first
-// counts.
+// next returns the target of a member and forgets it, so that only the first of two members with one name is decoded.
 func (w Wanted) next(name string) any {
 	to, ok := w[name]
 	if ok {
@@ -77,7 +73,7 @@ func (w Wanted) next(name string) any {
 	return to
 }
 
-// take reads the value dec stands before to where it goes.
+// take decodes the next value of dec into target, or skips it if target is nil.
 func take(dec *jsontext.Decoder, target any) error {
 	kind := dec.PeekKind()
 	switch t := target.(type) {
@@ -101,7 +97,7 @@ func take(dec *jsontext.Decoder, target any) error {
 	}
 	err = json.Unmarshal(value, target, jsontext.AllowInvalidUTF8(true))
 	if mismatch, ok := errors.AsType[*json.SemanticError](err); ok {
-		// In our words: the library changes its own from one process to the next.
+		// The library's own message varies from one process to the next.
 		return fmt.Errorf("%s: %.32s is no %s", where(dec), value, mismatch.GoType)
 	}
 	return err

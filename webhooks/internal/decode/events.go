@@ -13,8 +13,8 @@ func Missing(d webhooks.Delivery, member string) error {
 	return fmt.Errorf("a %s delivery without %s", d.Event, member)
 }
 
-// Moved is what a change that was opened, pushed to or retargeted comes to; from is
-// the repository its head is in.
+// Moved returns the event of a pull request that was opened, pushed to or retargeted. from is the ID of the head's
+// repository. The head of a fork is left out.
 func Moved(d webhooks.Delivery, number int, head string, from int64) (engine.Event, error) {
 	if from != d.Repo.ID {
 		head = ""
@@ -22,18 +22,18 @@ func Moved(d webhooks.Delivery, number int, head string, from int64) (engine.Eve
 	return engine.ChangeUpdated{Repo: d.Repo, Number: number, Head: head}, nil
 }
 
-// Unused is the answer to an action nothing follows from, known or new.
+// Unused returns the engine.Ignored event for an action that chant does not use.
 func Unused(d webhooks.Delivery, why string) (engine.Event, error) {
 	return engine.Ignored{Reason: strings.TrimSpace(d.Event+" "+d.Action) + ": " + why}, nil
 }
 
-// UnusedEvent is the answer to an event nothing follows from, known or new.
+// UnusedEvent returns the engine.Ignored event for a kind of webhook that chant does not use.
 func UnusedEvent(d webhooks.Delivery) (engine.Event, error) {
 	return engine.Ignored{Reason: fmt.Sprintf("event %s is not used", d.Event)}, nil
 }
 
-// Pushed is what a push to a full ref comes to. After is the tag object of an
-// annotated tag, so it is left out; whoever handles a tag peels it itself.
+// Pushed returns the event of a push to a full ref name. A tag's event has no commit, because after may be the object of
+// an annotated tag.
 func Pushed(d webhooks.Delivery, ref, before, after string) (engine.Event, error) {
 	if branch, ok := strings.CutPrefix(ref, "refs/heads/"); ok {
 		return engine.BranchPushed{Repo: d.Repo, Branch: branch, Before: before, After: after}, nil

@@ -21,8 +21,7 @@ import (
 // from a decoder's folder.
 const examples = "../../.tools/webhook-examples"
 
-// Module is the folder of one of its Go modules, fetched when the module cache
-// does not have it.
+// Module returns the directory of a Go module with example payloads, and downloads it if the module cache lacks it.
 func Module(t *testing.T, path string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", path)
@@ -73,9 +72,8 @@ func Files(t *testing.T, dir string) map[string][]byte {
 	return found
 }
 
-// Becomes proves that an example becomes one of the events named, such as
-// "BranchPushed", and says where it happened; or is ignored for a reason when
-// that is among them. It returns the name.
+// Becomes checks that an example decodes to one of the wanted events, such as "BranchPushed", with its repository or its
+// reason to be ignored. It returns the event's name.
 func Becomes(t *testing.T, d webhooks.Delivery, err error, want ...string) string {
 	t.Helper()
 	if err != nil {

@@ -145,7 +145,7 @@ func RefusedByName(t *testing.T, tests map[string]Broken, headers func(event str
 	}
 }
 
-// Sound proves what holds of a delivery whatever the body is.
+// Sound checks what must be true of every decoded delivery, such as that it has an event and an ID.
 func Sound(t *testing.T, d webhooks.Delivery, body []byte) {
 	t.Helper()
 	if d.Decoded == nil || d.GUID == "" {
