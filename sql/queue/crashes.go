@@ -17,9 +17,9 @@ const Suspect = 2
 // Crashes is what a job's metadata says about the processes that died while it ran.
 type Crashes struct {
 	Count int `json:"crashes"`
-	// OnTrial says that a suspect is at work, and not only waiting for its turn.
+	// OnTrial says that a job that is suspected of crashes is doing its work, and not only waiting for its turn.
 	OnTrial bool `json:"onTrial"`
-	// AsideAt is the Count at which the job was last set aside. Until is the end of that, in Unix seconds.
+	// AsideAt is the Count at which the job was last set aside, and Until is when it may run again, in Unix seconds.
 	AsideAt int   `json:"asideAt"`
 	Until   int64 `json:"asideUntil"`
 }

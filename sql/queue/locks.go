@@ -54,7 +54,7 @@ func (r *Replica) alive(ctx context.Context) error {
 	return nil
 }
 
-// unlock releases a lock. It waits only briefly for the database, and leaves a failed release to pay.
+// unlock releases a lock. It waits only briefly for the database. If that fails, the method pay retries later.
 func (r *Replica) unlock(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, beatTime)
 	defer cancel()

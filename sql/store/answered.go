@@ -47,7 +47,8 @@ func (s Comments) DeleteBefore(ctx context.Context, tx *sql.Tx, t time.Time) err
 	return NewSettings(s.db).Put(ctx, tx, horizonSetting, []byte(next.UTC().Format(time.RFC3339Nano)), next)
 }
 
-// Horizon returns a time, zero at first. A comment written before it may have run although it has no outcome.
+// Horizon returns the time before which the outcomes of comments may have been deleted, or zero. A comment from before
+// then may have run although it has no outcome.
 func (s Comments) Horizon(ctx context.Context) (time.Time, error) { return horizon(ctx, s.db.Read) }
 
 func horizon(ctx context.Context, on db.DBTX) (time.Time, error) {
@@ -61,8 +62,8 @@ func horizon(ctx context.Context, on db.DBTX) (time.Time, error) {
 	return time.Parse(time.RFC3339Nano, string(value))
 }
 
-// DeleteBefore deletes the posts from before t for which expires returns true. If it names a pull request, the post
-// stays as long as that pull request is stored.
+// DeleteBefore deletes the posts from before t for which expires returns true. If expires also names a pull request, the
+// post stays as long as that pull request is stored.
 func (s Posts) DeleteBefore(ctx context.Context, t time.Time, expires func(target string) (pull string, ok bool)) error {
 	q, page := new(db.Queries), db.OldPostsParams{Before: millis(t), Count: forgotten}
 	for {

@@ -30,7 +30,8 @@ const (
 	postgresOthers  = 1
 )
 
-// idleTime frees a pooler's places for other processes, before those give up waiting after two minutes.
+// idleTime is how long an idle connection stays open. Closing it frees its place in a pooler such as PgBouncer before
+// other processes give up waiting, after two minutes.
 const idleTime = time.Minute
 
 // connectTime is how long one connection may take to be made, unless the URL
@@ -117,7 +118,8 @@ func plainText(text string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\x00", "\uFFFD")
 }
 
-// readOnly uses a statement, because PgBouncer refuses or drops the setting as a startup parameter.
+// readOnly makes a connection read-only. It runs a statement, because PgBouncer refuses or drops the setting as a startup
+// parameter.
 func readOnly(ctx context.Context, conn *pgx.Conn) error {
 	if _, err := conn.Exec(ctx, "SET default_transaction_read_only = on"); err != nil {
 		return errors.Join(err, conn.Close(ctx))

@@ -54,7 +54,8 @@ func mendable(err error) error {
 	return err
 }
 
-// openBeside opens what SQLite needs besides the write connection.
+// openBeside opens what SQLite needs besides the write connection: the read connections, the log sync and the
+// checkpointer.
 func (d *DB) openBeside(ctx context.Context, path string) (err error) {
 	d.Read, err = open(path, url.Values{"_pragma": {"busy_timeout(10000)", "query_only(1)"}})
 	if err != nil {

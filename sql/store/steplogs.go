@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/sql/db"
 )
 
-// StepLog is the output of one step: a head, a gap and a tail. Only Get reads the head.
+// StepLog is the output of one step: its start, the head, and its end, the tail. What is between may be omitted. The head
+// is read separately, by Get.
 type StepLog struct {
 	ID               int64
 	Key              string // shared by the steps that one page shows

@@ -36,7 +36,7 @@ type CommandCall struct {
 	Ready func() error
 }
 
-// RunCommand returns an *engine.Told if the command fails.
+// RunCommand runs a command step in the sandbox. It returns an *engine.Told if the command fails.
 func RunCommand(ctx context.Context, rt Runtime, c CommandCall, sink engine.Sink) error {
 	if rt.Sandbox == nil {
 		return engine.Tell(errors.New("a command step needs a sandbox, and this program configured none; use the chant command or server"))

@@ -2,7 +2,7 @@ package kinds
 
 import "github.com/chant-bot/chant/engine/project"
 
-// Terraform has no Inputs: its steps name declared roots, which package tfscan reads.
+// Terraform returns the step kind of Terraform roots. It has no Inputs, because package tfscan finds those of a root.
 func Terraform() Kind {
 	return Kind{
 		Name: project.TerraformApply, Planner: "terraform", Lexicon: "terraform", Instances: true,
@@ -10,5 +10,5 @@ func Terraform() Kind {
 	}
 }
 
-// Command has no driver: package command runs it.
+// Command returns the step kind that runs a command. It has no driver; see RunCommand.
 func Command() Kind { return Kind{Name: project.CommandKind, Instances: true} }

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// BindHidden makes an approval name the values of an entry that a reader of a secret hides. values are the attributes
-// before the hiding. It does nothing in any other step.
+// BindHidden adds a keyed hash of an entry's values to the plan's evidence, so that an approval covers them although the
+// plan hides them. values are the attributes before hiding. It does nothing unless the step reads a secret.
 func BindHidden(p *engine.Planned, e changeset.Entry, values []changeset.Attribute) {
 	if len(p.Target.Secrets) == 0 || len(values) == 0 || e.Action == changeset.NoOp {
 		return

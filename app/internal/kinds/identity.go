@@ -48,7 +48,8 @@ func IdentityBeside(changed, leaves []changeset.Attribute) (found []changeset.At
 	return found
 }
 
-// identifies looks at the step where a path leaves those of the changes.
+// identifies reports whether an unchanged leaf, such as a name or a port, identifies an object in which something
+// changes. It judges the first step of the path that no changed path shares.
 func identifies(path string, scopes map[string]bool) bool {
 	prefix := ""
 	for _, s := range step.FindAllString(path, -1) {

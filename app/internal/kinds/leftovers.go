@@ -26,8 +26,8 @@ type StepToPlan struct {
 	Merged  bool
 }
 
-// Plan calls plan, and returns notices about what stays. An earlier version that cannot be read any more
-// gets a notice too, because no later commit could correct it.
+// Plan calls plan, and returns notices about the resources that have left the step's files but stay deployed. An earlier
+// version that cannot be read any more gets a notice too, because no later commit could correct it.
 func (s StepToPlan) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine.Planned, []string, error) {
 	if s.Lister == nil {
 		planned, err := plan(ctx, s.Target, sink)

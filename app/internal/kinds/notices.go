@@ -44,7 +44,8 @@ func whyStaying(t engine.Target) string {
 	return NoDelete
 }
 
-// listed repeats a sentence for a long list, because a note shortens each notice.
+// listed returns sentence followed by the names. It splits a long list over several notices, because a note cuts long
+// ones.
 func listed(sentence string, names []string) (notices []string) {
 	const longest = 480
 	for _, name := range names {

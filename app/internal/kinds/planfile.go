@@ -32,7 +32,7 @@ func SavePlan[T any](p *engine.Planned, plan T) error {
 
 func hash(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
-// LoadPlan is Read for a plan that is about to be applied. It refuses one whose apply has started.
+// LoadPlan is ReadPlan for a plan that is about to be applied. It refuses one whose apply has started.
 func LoadPlan[T any](p engine.Planned) (plan T, err error) {
 	if _, err := os.Stat(journal(p)); err == nil {
 		return plan, errStarted(p)

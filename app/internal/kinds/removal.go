@@ -63,8 +63,8 @@ func Prunes(input map[string]digest.Value) (bool, error) {
 	return false, engine.Tell(errors.New(`the field "delete" must be "never" or "owned-only"`))
 }
 
-// Claims returns the members of other steps, by the IDs of the resources that they declare. Those of another
-// kind are under their aliases.
+// Claims maps the ID of each resource that another step declares to that step's member name. A resource of another step
+// kind is under its Alias.
 func Claims(ctx context.Context, t engine.Target) (map[string]string, error) {
 	if t.Claimed == nil {
 		return map[string]string{}, nil

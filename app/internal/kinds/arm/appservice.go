@@ -74,7 +74,7 @@ func withoutLastRule(live, want value) value {
 	return digest.ArrayOf(slices.DeleteFunc(rest.Items(live), last)...)
 }
 
-// withSettings lists the settings with an ID, and adds them to live at a path.
+// withSettings reads the App Service settings that have the resource ID id, and adds them to live at a path.
 func (r *resource) withSettings(ctx context.Context, live value, id string, at ...string) (value, error) {
 	want := rest.Field(r.want, at...)
 	resp, err := rest.Response{Status: http.StatusForbidden}, error(nil)

@@ -65,8 +65,8 @@ type deployment struct {
 	operationsMu sync.Mutex
 	operations   map[string]map[string]bool // by provider
 
-	// modular tracks unknown and secret values inside objects. It is off for a template without modules or
-	// symbolic names, where it would change the digests of approved plans.
+	// modular turns on the tracking of unknown and secret values inside objects. It is off for a template without modules
+	// or symbolic names, where it would change the digests of approved plans.
 	modular bool
 
 	expanded, planning, listing, written      bool

@@ -27,7 +27,7 @@ func (s scope) readEarly(ctx context.Context, id string, q query) (value, error)
 	return q.part(live), nil
 }
 
-// checkAssumptions fails if the write of a resource has changed what else the template declares.
+// checkAssumptions evaluates the assumptions again after a resource was written, and fails if one has changed.
 func (d *deployment) checkAssumptions(ctx context.Context, id string) error {
 	count := len(d.fetched)
 	maps.DeleteFunc(d.fetched, func(key idVersion, _ value) bool { return strings.EqualFold(key.id, id) })
@@ -50,7 +50,7 @@ func (d *deployment) setExpanded(expanded bool) {
 	d.forget()
 }
 
-// planName puts what the resource's name and condition read before it.
+// planName evaluates a resource's condition, scope and name, so that the resources that they read are planned first.
 func (r *resource) planName(ctx context.Context) error {
 	waits := r.parent != nil && r.parent.unnamed
 	for _, field := range []string{"condition", "scope", "name"} {
@@ -66,7 +66,8 @@ func (r *resource) planName(ctx context.Context) error {
 	return nil
 }
 
-// nameLate names a resource once those that its name reads exist. The plan showed it as new.
+// nameLate evaluates a resource's name during the apply, once the resources that it reads exist. The plan showed the
+// resource as new, so it fails if that exists already.
 func (r *resource) nameLate(ctx context.Context) error {
 	if err := r.locate(ctx); err != nil {
 		return at(r.node, err)

@@ -78,7 +78,8 @@ func (s scope) operands(ctx context.Context, e expr) (a args, _ error) {
 	return a, nil
 }
 
-// decides reports whether the last operand so far settles an and or an or. Bicep guards accesses so.
+// decides reports whether the last operand so far settles a call of and() or or(). The rest must then not be evaluated,
+// because Bicep uses such calls to guard accesses that would fail.
 func decides(name string, a args) bool {
 	return len(a) > 0 && a[len(a)-1].String() == map[string]string{"and": "false", "or": "true"}[name]
 }
@@ -121,7 +122,7 @@ func onlyCarries(name string, a args) bool {
 	return takesLambda(name) && !slices.ContainsFunc(a, isUnknown)
 }
 
-// apply returns the absent value for invalid arguments.
+// apply runs a function call or an index on its evaluated operands. It returns the absent value for invalid arguments.
 func (s scope) apply(ctx context.Context, e expr, a args) (value, error) {
 	if e.name == "" {
 		return property(a[0], a[1])

@@ -73,7 +73,8 @@ func (s scope) call(ctx context.Context, e expr, a args) (value, error) {
 	return functions[e.name].call(a), nil
 }
 
-// resourceID takes optional scope names, a type and names. The scope names replace the last ones of scope.
+// resourceID builds an ID from the arguments of a function such as resourceId(): optional scope names, a type and names.
+// The scope names replace the last names in scope, the default.
 func resourceID(texts []string, scope ...string) value {
 	typ := slices.IndexFunc(texts, func(text string) bool { return strings.Contains(text, "/") })
 	if typ < 0 || 2*typ > len(scope) {
@@ -85,7 +86,7 @@ func resourceID(texts []string, scope ...string) value {
 	return idIn("/"+strings.Join(scope, "/"), texts[typ:])
 }
 
-// idIn takes the ID of a scope, and a type followed by names.
+// idIn returns the ID of a resource in a scope. texts are its type followed by its names.
 func idIn(scope string, texts []string) value {
 	relative := relativeID(texts[0], strings.Join(texts[1:], "/"))
 	return when(relative != "", str(scope+"/providers/"+relative))

@@ -58,7 +58,8 @@ func identityOf(live value) string {
 	return rest.Text(cmp.Or(properties.Get("resourceGuid"), properties.Get("vmId"), properties.Get("creationTime"), properties.Get("creationDate")))
 }
 
-// takenAlong returns the children in a resource's properties, and the disks and interfaces that are set to go with it.
+// takenAlong returns the IDs of what is deleted with a resource: the children in its properties, and the disks and
+// interfaces whose deleteOption says so.
 func (r *resource) takenAlong(v value) (ids []string) {
 	id := rest.Text(cmp.Or(v.Get("id"), v.Get("managedDisk").Get("id")))
 	option := rest.Text(cmp.Or(v.Get("deleteOption"), v.Get("properties").Get("deleteOption")))
@@ -72,7 +73,8 @@ func (r *resource) takenAlong(v value) (ids []string) {
 	return ids
 }
 
-// deletable is false for a type that its provider lets one write and not delete.
+// deletable reports whether a resource can be deleted by itself. It cannot if its provider offers a write operation for
+// its type, but no delete.
 func (r *resource) deletable(ctx context.Context) (bool, error) {
 	if r.writeOnly || permanent.MatchString(r.typ+"="+path.Base(r.id)) {
 		return false, nil

@@ -31,7 +31,7 @@ func (r *resource) withoutDropped(body value) (_ rest.Cleared, err error) {
 	return cleared, err
 }
 
-// fate decides on a field that has left the template.
+// fate says whether a field that has left the template is removed, is reset or stays.
 func (r *resource) fate(f rest.Dropped) rest.Fate {
 	at := strings.ToLower(f.Path)
 	top := at[:strings.IndexAny(at+".", ".[")]
@@ -73,7 +73,8 @@ func (r *resource) isChildList(f rest.Dropped) bool {
 		!slices.ContainsFunc(rest.Items(f.Live), func(item value) bool { return item.Get("name").IsNull() })
 }
 
-// keptChildren returns the items that the template never had, and those that are now resources of their own.
+// keptChildren returns the live items to keep of a list that has left the template: those that the template never had,
+// and those that a step now declares as resources of their own.
 func (r *resource) keptChildren(f rest.Dropped) (value, error) {
 	_, property, _ := strings.Cut(f.Path, ".")
 	var kept []value

@@ -15,7 +15,8 @@ const publicEnvironment = `{"name": "AzureCloud", "resourceManager": "https://ma
 	"suffixes": {"storage": "core.windows.net", "keyvaultDns": ".vault.azure.net", "sqlServerHostname": ".database.windows.net",
 		"acrLoginServer": ".azurecr.io", "azureFrontDoorEndpointSuffix": "azurefd.net"}}`
 
-// environment asks any endpoint but the public one which cloud it is.
+// environment returns the value of the template function environment(). For any endpoint but the public cloud's, it reads
+// that from the endpoint's metadata.
 func (d *deployment) environment(ctx context.Context) (value, error) {
 	if d.endpoint != publicCloud {
 		metadata, err := d.fetch(ctx, "/metadata/endpoints", "2022-09-01")
@@ -27,7 +28,8 @@ func (d *deployment) environment(ctx context.Context) (value, error) {
 	return digest.Decode([]byte(publicEnvironment))
 }
 
-// environmentOf adds the dots and the slash that environment() has and the metadata lacks.
+// environmentOf converts an endpoint's metadata to the form of environment(), which has a dot before some DNS suffixes
+// and a slash after the login endpoint.
 func environmentOf(metadata value) value {
 	for _, name := range []string{"keyvaultDns", "sqlServerHostname", "acrLoginServer"} {
 		if suffix := rest.Text(rest.Field(metadata, "suffixes", name)); suffix != "" {

@@ -37,7 +37,8 @@ type scope struct {
 
 	in    *template      // whose parameters, variables and resources are visible
 	loops map[string]int // by name; "" is the resource's own
-	// arguments are those of the template's own function, and bound those of the lambdas around.
+	// arguments are the parameters of the user-defined function that is running, and bound those of the enclosing
+	// lambdas.
 	arguments, bound map[string]value
 	depth            int
 	// access has the keys that will be read from the value.

@@ -47,7 +47,7 @@ func (r *resource) address() string {
 	return r.addressOf(r.id)
 }
 
-// addressOf shortens an ID in the step's own group.
+// addressOf returns a resource's address in the plan: its ID, shortened if it is in the step's own resource group.
 func (d *deployment) addressOf(id string) string { return d.root.relative(id) }
 
 func (r *resource) contains(id string) bool {

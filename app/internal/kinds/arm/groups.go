@@ -41,7 +41,7 @@ func (p place) absolute(id string) string {
 	return p.groupID() + "/providers/" + id
 }
 
-// standIn is a group that cannot be read.
+// standIn returns a value for resourceGroup() when the group cannot be read.
 func (p place) standIn(location string) value {
 	return digest.ObjectOf(map[string]value{"id": str(p.groupID()), "name": str(p.groupName), "location": str(location)})
 }
@@ -76,8 +76,8 @@ func (missingError) Unwrap() error   { return kinds.ErrNeedsUpstream }
 
 const errNoGroup = missingError(`the resource group does not exist; create it, or set the step's "location"`)
 
-// fetch reads a resource that names depend on, once. It is absent if it does not exist. A listing takes
-// a refusal for the same, because it is also made for the steps of other accounts.
+// fetch reads a resource that names depend on, and caches it. The value is absent if the resource does not exist. While
+// resources are only listed, a refusal counts as that too, because the steps of other accounts are also listed.
 func (d *deployment) fetch(ctx context.Context, id, version string) (value, error) {
 	key := idVersion{strings.ToLower(id), version}
 	if v, cached := d.fetched[key]; cached {

@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// list evaluates a template without comparing it. What it reads from other resources stays unknown.
+// list returns the resources that a template declares, without comparing them with Azure. Values that it reads from other
+// resources stay unknown.
 func list(ctx context.Context, src rest.Source, vars rest.Vars) (rest.Inventory, error) {
 	d, err := newDeployment(src, vars)
 	if err != nil {

@@ -50,7 +50,8 @@ func (r *resource) current(ctx context.Context) (value, error) {
 	}
 }
 
-// unread stands for a value that cannot be read. It differs from want, even if that is empty.
+// unread returns a stand-in for a live value that cannot be read. It always differs from want, even if that is empty, so
+// that the plan shows a change.
 func unread(want value) value {
 	_, changes := dialect.Merge(withField(value{}, want, "properties"), value{})
 	return when(len(changes) == 0 && !want.IsNull(), str("(not readable)"))

@@ -20,7 +20,8 @@ type template struct {
 	node *project.Node
 	name string    // of its deployment
 	via  *resource // the module that deploys it, or nil
-	// top is where its expressions are evaluated. With outer scope, that is the module's own.
+	// top is the scope of the template's expressions. For a nested template with ARM's outer scope, that is the scope
+	// of the module that deploys it.
 	top scope
 
 	entries   []*resource
@@ -142,8 +143,7 @@ func (r *resource) argument(ctx context.Context, name string) (value, error) {
 	return rest.Field(given, "value"), nil
 }
 
-// outputs evaluates those of a module. If the reader names one, the others are left out, so that
-// their keys are not listed.
+// outputs evaluates a module's outputs. If access names one, it skips the others, which might call listKeys.
 func (r *resource) outputs(ctx context.Context, access []string) (map[string]value, error) {
 	if r.skipped {
 		return nil, fmt.Errorf("module %s has no outputs, because its condition is false; read them only if it is true", cmp.Or(r.name, r.symbol))

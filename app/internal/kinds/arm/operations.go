@@ -21,7 +21,8 @@ func failed(state string) bool {
 	return slices.Contains([]string{"failed", "canceled", "cancelled"}, strings.ToLower(state))
 }
 
-// busy lists states by name, because some providers call a finished resource Running or Ready.
+// busy matches the provisioning states of an unfinished operation. It names each, because some providers call a finished
+// resource Running or Ready.
 var busy = regexp.MustCompile(`(?i)^(accepted|creating|updating|deleting|provisioning|inprogress|(resolving|registering)dns)$`)
 
 func provisioned(resp rest.Response) bool {

@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// is reports whether a template means this resource by a name or an ID.
+// is reports whether name, a name or an ID in a template, refers to this resource.
 func (r *resource) is(name string) bool {
 	return !r.existing && slices.ContainsFunc([]string{r.id, r.owner.relative(r.id), r.name, path.Base(r.name), r.typ + "/" + r.name}, func(own string) bool {
 		return strings.EqualFold(strings.Trim(own, "/"), strings.Trim(name, "/"))

@@ -21,7 +21,7 @@ type memo struct {
 	secret, live, pending bool
 }
 
-// forget drops what was evaluated, when reads may give other results.
+// forget clears the cached values of bindings. Call it when reading a resource may give another result.
 func (d *deployment) forget() {
 	clear(d.memos)
 	d.spent = 0
@@ -55,7 +55,7 @@ func (d *deployment) once(b binding, evaluate func() (value, error)) (value, err
 	return m.value, nil
 }
 
-// named runs parameters or variables.
+// named implements the template functions parameters() and variables().
 func (s scope) named(ctx context.Context, section, name string) (value, error) {
 	if v, given := s.arguments[strings.ToLower(name)]; given && section == "parameters" {
 		return v, nil

@@ -53,7 +53,8 @@ func (r *resource) removes(at, key string, want, live value) bool {
 	})
 }
 
-// withoutIdentity spells out a null identity, because some providers keep one that a write omits.
+// withoutIdentity turns a null identity into one of type None, because some providers keep an identity that a write
+// omits.
 func withoutIdentity(want, live value) value {
 	if rest.Field(want, "identity").String() != "null" || live.Get("identity").IsNull() {
 		return want

@@ -35,7 +35,8 @@ func (d *deployment) holdsSecretNumber(v value) bool {
 	return v.Kind() == digest.Number && d.secretNumbers[v.String()] || slices.ContainsFunc(rest.Items(v), d.holdsSecretNumber)
 }
 
-// confine keeps a value whose secret strings are remembered from making its readers secret.
+// confine resets the count of secret reads to secretReads, so that the readers of v do not become secret as a whole. The
+// secret strings in v are remembered, and hidden one by one.
 func (d *deployment) confine(v value, secretReads int) {
 	if d.modular && !d.holdsSecretNumber(v) {
 		d.secretReads = secretReads

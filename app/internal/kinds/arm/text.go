@@ -91,7 +91,7 @@ func fromJSON(v value) value {
 	return parsed
 }
 
-// Azure's documents and .NET's resolution of addresses agree only on plain bases and relative paths.
+// These match the plain base and relative URIs. For others, Azure's documentation and .NET's resolution disagree.
 var (
 	baseURI     = regexp.MustCompile(`^([a-z]+://[a-z0-9.-]+)(?:(/(?:[\w~-][\w.~-]*/)*)[\w.~-]*)?$`)
 	relativeURI = regexp.MustCompile(`^(?:[\w~-][\w.~-]*/?)*(?:\?[\w.~%&=:+/-]*)?$`)

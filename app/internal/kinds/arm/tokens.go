@@ -21,7 +21,8 @@ func variable(vars rest.Vars, name string) string {
 	return cmp.Or(vars["ARM_"+name], vars["AZURE_"+name])
 }
 
-// tokens never falls back to the machine's own identity.
+// tokens returns a source of access tokens for the credentials in vars. It never falls back to the machine's own
+// identity.
 func tokens(vars rest.Vars, endpoint string, client *http.Client) (func(context.Context) (string, error), error) {
 	if token := variable(vars, "ACCESS_TOKEN"); token != "" {
 		return func(context.Context) (string, error) { return token, nil }, nil

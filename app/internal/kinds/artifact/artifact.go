@@ -64,7 +64,7 @@ func texts(kind string, object digest.Value, fields ...string) (map[string]strin
 
 var bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 
-// parse accepts absent fields.
+// parse reads a step's fields. It accepts absent ones, which may wait for an upstream output.
 func parse(projectDir string, input map[string]digest.Value) (step, error) {
 	publish, publishErr := texts(project.PublishArtifact, digest.ObjectOf(input), "from", "to", "region", "stack")
 	zip, zipErr := texts(project.ZipPackage, input["package"], "source", "into")

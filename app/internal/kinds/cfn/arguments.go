@@ -58,7 +58,8 @@ func (t *template) given(arguments value, name string) value {
 	return t.parameters().Get(name).Get("Default")
 }
 
-// bindValue leaves the deployed value to a parameter whose expression does not change.
+// bindValue gives a nested stack's parameter the value of its argument. If the argument does not change and cannot be
+// resolved here, the parameter keeps its deployed value.
 func (d *diff) bindValue(name string, a argument) {
 	next := a.exact
 	if dynamicReference.MatchString(a.before.String()) { // the deployed value may be the secret itself

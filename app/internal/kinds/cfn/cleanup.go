@@ -56,7 +56,8 @@ func (cw *changeSetWriter) deleteIfEmpty(ctx context.Context, name string) error
 
 var generatedName = regexp.MustCompile(`^(` + planPrefix + `|` + applyPrefix + `)[a-z2-7]{12}$`)
 
-// abandoned goes by age, because the plan that owns a newer one may be running on another machine.
+// abandoned reports whether a change set or stack has a name that chant generated, and is old enough to remove. A newer
+// one may belong to a plan that is running on another machine.
 func abandoned(name *string, created *time.Time) bool {
 	return generatedName.MatchString(aws.ToString(name)) && created != nil && time.Since(*created) > 30*time.Minute
 }

@@ -84,7 +84,7 @@ func poll(ctx context.Context, done func() (bool, error)) error {
 	}
 }
 
-// stack is zero if there is no such stack.
+// stack is a stack as CloudFormation describes it. It is zero if there is no such stack.
 type stack struct{ types.Stack }
 
 func (s stack) deployed() bool {
@@ -95,7 +95,7 @@ func (s stack) busy() bool {
 	return s.deployed() && strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS")
 }
 
-// version changes with every operation on the stack.
+// version returns a text that changes with every operation on the stack, or "" if the stack is not deployed.
 func (s stack) version() string {
 	if !s.deployed() {
 		return ""

@@ -59,7 +59,8 @@ func (sr *stackReader) readTree(ctx context.Context, s stack) (*tree, error) {
 	return t, sr.readChildren(ctx, t)
 }
 
-// readChildren needs a permission that updating a stack without children does not.
+// readChildren adds a stack's resources and nested stacks to t. It needs a permission that updating a stack without
+// children does not.
 func (sr *stackReader) readChildren(ctx context.Context, t *tree) (err error) {
 	t.resources, err = sr.resources(ctx, t.stack)
 	if err != nil {
@@ -110,7 +111,7 @@ func (t *tree) all() []*tree {
 	return all
 }
 
-// versions changes with every operation on any of the stacks.
+// versions returns a text that changes with every operation on any stack of the tree.
 func (t *tree) versions() string {
 	var versions []string
 	for _, s := range t.all() {
@@ -128,7 +129,7 @@ func nameIn(id string) string {
 
 func (s stack) name() string { return nameIn(aws.ToString(s.StackId)) }
 
-// where is zero if there is no such stack.
+// where returns the stack's ARN, which has its account and region. It is zero if there is no such stack.
 func (s stack) where() arn.ARN {
 	where, _ := arn.Parse(aws.ToString(s.StackId))
 	return where

@@ -26,7 +26,8 @@ func (driver) Declared(_ context.Context, t engine.Target) ([]kinds.Resource, er
 	return []kinds.Resource{{ID: claimOn(awsenv.Parse(t.Credentials).Region(s.Region), s.Stack), Address: stackAddress(s.Stack)}}, nil
 }
 
-// claimOn omits the account, because the steps that are compared are read with the same credentials.
+// claimOn returns the kinds.Resource ID of a stack. It omits the account, because the steps that are compared are read
+// with the same credentials.
 func claimOn(region, stack string) string { return "cloudformation " + region + " " + stack }
 
 func stackAddress(name string) string { return "stack/" + name }
@@ -136,7 +137,8 @@ func (c *client) recheckDestroy(ctx context.Context) error {
 // deleteToken marks the events of this plan's deletion.
 func (ex *executor) deleteToken() string { return ex.ChangeSet + "-delete" }
 
-// deleteStack deletes c.Deletes. The request has no condition, so the version is read just before it.
+// deleteStack deletes the stack ex.Deletes. The request takes no precondition, so it checks just before that the stack is
+// unchanged.
 func (ex *executor) deleteStack(ctx context.Context) engine.Outcome {
 	ex.report.log("Deleting stack " + ex.Stack)
 	s, err := ex.stacks.describe(ctx, ex.Deletes)
@@ -162,8 +164,8 @@ func (ex *executor) notStarted(ctx context.Context, err error) engine.Outcome {
 	return engine.Outcome{Moved: errors.Is(err, errMoved), Error: ex.report.explain(ctx, err).Error(), Progress: run.Progress{Rest: record.OutcomeNotStarted}}
 }
 
-// followDeletion waits for the deletion. One that fails can leave the stack with the status that it had,
-// which the first answers may also show. Events tell the two apart, and patience does if they are unreadable.
+// followDeletion waits for the deletion. A failed one can return the stack to its earlier status, which the first polls
+// may also show. Events tell the two apart, and without events it stops after a fixed number of polls.
 func (ex *executor) followDeletion(ctx context.Context) engine.Outcome {
 	var s stack
 	op := &operation{stackID: ex.Deletes, token: ex.deleteToken()}

@@ -214,7 +214,8 @@ func changedLeaves(name string, old, next value, why reason) (all []changeset.At
 	return all
 }
 
-// same allows for GetTemplate, which returns "?" for characters outside ASCII.
+// same reports whether a deployed value equals v, allowing for GetTemplate, which returns "?" for characters outside
+// ASCII.
 func same(deployed, v value) bool {
 	return deployed.Equal(v) || deployed.String() == strings.Map(func(r rune) rune {
 		if r > unicode.MaxASCII {
@@ -231,7 +232,8 @@ func isBlock(v value) bool {
 	return name == "" && len(v.Keys()) > 0
 }
 
-// flatten stops at calls and at lists of strings, so a path does not depend on a parameter's value.
+// flatten adds the leaves of v to leaves, by path. An intrinsic function or a list of strings is one leaf, so that no
+// path depends on a parameter's value.
 func flatten(leaves fields, path string, v value) {
 	switch {
 	case v.IsNull():
@@ -276,7 +278,7 @@ func redacted(e changeset.Entry, hideAll bool, secrets []string) changeset.Entry
 
 func isSecret(v value) bool {
 	secret := calls(v, fnSecret) || redact.Text(v.String()) != v.String()
-	// This is no secret, but the public digest depends on what is hidden, and must not change.
+	// ActionsClaim is no secret, but stays hidden: the public digest depends on what is hidden, and must not change.
 	secret = secret || strings.Contains(v.String(), redact.ActionsClaim)
 	walk(v, func(v value) { secret = secret || redact.Text(text(v)) != text(v) })
 	return secret

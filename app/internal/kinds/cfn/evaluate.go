@@ -77,7 +77,7 @@ func (e *evaluator) section(key string) fields {
 	return all
 }
 
-// member is one value of section.
+// member evaluates one resource or output. The result is absent if its condition is false.
 func (e *evaluator) member(key, name string) value {
 	v := e.Get(key).Get(name)
 	if e.condition(text(v.Get(fnCondition))).Equal(digest.BoolOf(false)) {
@@ -197,7 +197,8 @@ func (e *evaluator) apply(name string, arg value) value {
 	return value{}
 }
 
-// logic is Fn::Or if one true operand decides the result, and otherwise Fn::And.
+// logic evaluates Fn::Or if decisive is true, and Fn::And otherwise. The result is absent if the operands do not decide
+// it.
 func logic(decisive bool, operands []value) value {
 	switch {
 	case slices.ContainsFunc(operands, digest.BoolOf(decisive).Equal):

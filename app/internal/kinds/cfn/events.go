@@ -53,7 +53,8 @@ func byTime(a, b types.StackEvent) int {
 	return aws.ToTime(a.Timestamp).Compare(aws.ToTime(b.Timestamp))
 }
 
-// record only logs an error, because the stack's status gives the outcome.
+// record logs events and adds them to op. An error in reading them is only logged, because the stack's status gives the
+// outcome.
 func (ex *executor) record(ctx context.Context, op *operation, events []types.StackEvent, err error) {
 	if err != nil {
 		ex.report.log("Cannot read events: " + ex.report.explain(ctx, err).Error())
@@ -71,7 +72,7 @@ func eventLine(e types.StackEvent) string {
 	return strings.TrimSpace(fmt.Sprintf("%s %s %s", aws.ToString(e.LogicalResourceId), e.ResourceStatus, aws.ToString(e.ResourceStatusReason)))
 }
 
-// failures returns the first ones, which caused the rest.
+// failures returns the log lines of the first few failure events, which caused the rest.
 func (op *operation) failures() (lines []string) {
 	for _, e := range op.events {
 		cancelled := strings.HasPrefix(aws.ToString(e.ResourceStatusReason), "Delete canceled")

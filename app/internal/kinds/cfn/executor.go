@@ -96,7 +96,8 @@ func (ex *executor) follow(ctx context.Context, id string) engine.Outcome {
 	return ex.succeeded(ctx, s)
 }
 
-// completed asks the change set itself, for when the stack does not name it.
+// completed reports whether the change set was executed successfully. It is for when the stack does not name the change
+// set.
 func (ex *executor) completed(ctx context.Context) bool {
 	out, err := ex.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &ex.ChangeSet, StackName: &ex.Stack})
 	return err == nil && out.ExecutionStatus == types.ExecutionStatusExecuteComplete

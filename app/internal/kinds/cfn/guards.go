@@ -35,7 +35,8 @@ func (d *diff) at(address string) string {
 	return d.source.at(resourcesKey, strings.TrimPrefix(address, d.prefix))
 }
 
-// guard checks a whole tree of stacks.
+// guard refuses a plan in which a stack of the tree imports a missing export, changes an export that is in use, or makes
+// a replacement that onReplace blocks.
 func (c *client) guard(ctx context.Context, root *diff) error {
 	var deleted, exported []string
 	for _, d := range root.all() {

@@ -222,7 +222,8 @@ func (d *diff) all() []*diff {
 // inTree reports whether the stack has a parent or children.
 func (d *diff) inTree() bool { return d.parent != nil || d.next.nests() || d.previous.nests() }
 
-// secretMarker stands for a secret. That of a changed one differs, so that whatever it reaches does too.
+// secretMarker returns a marker in place of a secret's value. A changed secret gets another marker, so that every value
+// that uses it shows as changed.
 func secretMarker(name string, changed bool) value {
 	if changed {
 		name += " (changed)"

@@ -42,7 +42,7 @@ func (cw *changeSetWriter) resubmitAlone(ctx context.Context, set *changeSet, in
 	})
 }
 
-// withChildCause replaces a reason that only names a child's change set.
+// withChildCause replaces a failure reason that only names a nested stack's change set with that change set's own reason.
 func (cw *changeSetWriter) withChildCause(ctx context.Context, reason string) string {
 	found := failedChild.FindStringSubmatch(reason)
 	if found == nil {

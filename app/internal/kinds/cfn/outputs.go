@@ -34,7 +34,8 @@ func (s step) outputs(ctx context.Context, t engine.Target) (map[string]engine.O
 	return outputs, c.report.explain(ctx, err)
 }
 
-// readOutputs leaves out the children of another tool's stack, which the credentials may not be able to read.
+// readOutputs returns the outputs of a deployed stack. It skips nested stacks that another tool deployed, which the
+// credentials may not be able to read.
 func (ex *executor) readOutputs(ctx context.Context, s stack) (map[string]engine.Output, error) {
 	live, err := ex.stacks.readTemplates(ctx, s)
 	ours := func(resource value) bool { return strings.HasPrefix(text(locationOf(resource)), handlePrefix) }

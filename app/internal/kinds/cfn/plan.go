@@ -285,7 +285,7 @@ func (c *client) ssmHash(d *diff) string {
 	return fmt.Sprintf(" ssm:%x", sha256.Sum256(fmt.Appendf(nil, "%q", values)))
 }
 
-// digestOf binds every value, for the check before the apply.
+// digestOf returns the digest of every planned value, secrets included, for the check before the apply.
 func (c *client) digestOf(d *diff) (digest.Digest, error) {
 	var secrets []string
 	for _, name := range keysOf(c.SecretInputs, nil) {

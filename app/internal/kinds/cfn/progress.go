@@ -68,7 +68,8 @@ func progressOfDeletion(stack string, events []types.StackEvent) run.Progress {
 	return p
 }
 
-// byLastEvent is for an operation that does not roll back.
+// byLastEvent gives each resource the outcome of its last event. That is right only for an operation that does not roll
+// back.
 func byLastEvent(events []types.StackEvent) (p run.Progress) {
 	for _, e := range events {
 		outcome := record.OutcomeFailed

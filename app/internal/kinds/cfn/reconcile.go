@@ -10,9 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// reconcile corrects a change set's word on one resource in a tree of stacks. The service does not follow
-// values from one stack to another, and lists whatever they reach as changed or replaced, even if nothing
-// changes. The result is zero if the resource needs no operation.
+// reconcile returns a change set's change of one resource in a tree of stacks, corrected. CloudFormation does not follow
+// values from one stack to another, and lists whatever they reach as changed or replaced, even if nothing changes. The
+// result is zero if the resource needs no operation.
 func (d *diff) reconcile(id string, old, next value) types.ResourceChange {
 	change, listed := d.set.changes[id]
 	declared := d.next.Get(resourcesKey).Get(id)

@@ -16,7 +16,8 @@ type removal struct {
 	stacks  []string // the names of those that are deleted
 }
 
-// removalOf follows the deployed templates, as CloudFormation does. A retained stack keeps everything.
+// removalOf returns what deleting a stack does, by its deployed templates, which CloudFormation follows. A retained stack
+// keeps everything.
 func removalOf(t *tree, s *secrecy, prefix string, retained bool) (r removal) {
 	where := t.where()
 	e := newEvaluator(t.processed, resolved(t.Parameters), pseudoParameters(where.Partition, where.Region, where.AccountID, t.name())).mark(nil, t.processed.noEcho())
@@ -50,7 +51,7 @@ func removalOf(t *tree, s *secrecy, prefix string, retained bool) (r removal) {
 	return r
 }
 
-// isRetained also accepts RetainExceptOnCreate.
+// isRetained reports whether a resource's DeletionPolicy is Retain or RetainExceptOnCreate.
 func isRetained(resource value) bool {
 	return strings.HasPrefix(text(resource.Get("DeletionPolicy")), "Retain")
 }

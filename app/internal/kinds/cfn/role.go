@@ -20,7 +20,8 @@ func (s step) role() *string {
 	return &s.Role
 }
 
-// roleHash makes the role part of the source, also if a plan hides it or the stack has it already.
+// roleHash returns a hash of the step's service role, for the source hash. So an approval covers the role even if the
+// plan hides it, or the stack has it already.
 func (s step) roleHash() string {
 	if s.Role == "" {
 		return ""

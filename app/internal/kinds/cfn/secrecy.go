@@ -56,7 +56,8 @@ func (s *secrecy) reaches(v value) bool {
 	})
 }
 
-// hides reports whether an output is sensitive. One that a transform generates is, if any other is.
+// hides reports whether an output is sensitive. An output that a transform generates counts as sensitive if any declared
+// one is.
 func (s *secrecy) hides(output string) bool {
 	if declared := s.Get(outputsKey).Get(output); !declared.IsAbsent() {
 		return s.reaches(declared)

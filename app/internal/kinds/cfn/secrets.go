@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// parseSecretInputs leaves a placeholder in Inputs, because those are saved and hashed.
+// parseSecretInputs reads the field "secretInputs". It puts placeholders in Inputs, and not the secrets, because Inputs
+// is saved and hashed.
 func (s *step) parseSecretInputs(v value) error {
 	s.SecretInputs = fieldsOf(v)
 	if v.Kind() != digest.Object {
@@ -40,7 +41,8 @@ func (cw *changeSetWriter) previousSecrets(live stack) []string {
 	})
 }
 
-// checkSecretInputs does not quote a variable's name, which may be the secret by mistake.
+// checkSecretInputs checks that each secret input is a NoEcho string and has a value. Its errors do not quote the
+// variable's name, where someone may have put the secret by mistake.
 func (c *client) checkSecretInputs() error {
 	values := c.report.secretValues()
 	for _, name := range keysOf(values, nil) {
@@ -54,8 +56,8 @@ func (c *client) checkSecretInputs() error {
 	return nil
 }
 
-// publicDigest covers only what the plan shows if a secret is not in the repository. Otherwise a
-// reader of the ledger could test guesses against it.
+// publicDigest returns the digest for the ledger. If the stack has a secret from outside the repository, that covers only
+// what the plan shows, so that a reader cannot test guesses of the secret against it.
 func (c *client) publicDigest(d *diff, shown []changeset.Entry) (digest.Digest, error) {
 	if len(c.SecretInputs) == 0 && len(c.sets.previousSecrets(d.live.stack)) == 0 && !d.readsSecrets {
 		return c.Digest, nil

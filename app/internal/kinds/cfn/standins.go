@@ -128,7 +128,8 @@ func (e *evaluator) replaceImport(export, parameter string) *template {
 	return &replaced
 }
 
-// named returns a body that has the same resources under a temporary stack name as under the real one.
+// named returns the template's body for a plan under a temporary stack name. Where it matters, AWS::StackName is replaced
+// with the real name, so that the resources are the same.
 func (t *template) named(stack string) string {
 	deciding := digest.ArrayOf(append(argsOf(t.value, fnFindInMap), append(argsOf(t.value, fnImport), t.Get(conditionsKey), t.Get("Rules"))...)...)
 	body := strings.NewReplacer(`{"Ref":"AWS::StackName"}`, strconv.Quote(stack), "${AWS::StackName}", stack).Replace(t.typed.String())

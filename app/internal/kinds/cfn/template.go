@@ -136,7 +136,8 @@ func (t *template) mapping(n *yaml.Node, children []value) (value, error) {
 	return digest.ObjectOf(all), nil
 }
 
-// at returns "file:line" for the last of some nested keys or words that it finds.
+// at returns "file:line" for a path of keys or words. It searches the text for each after the one before, and skips those
+// that it does not find.
 func (t *template) at(words ...string) string {
 	offset := 0
 	for _, word := range words {

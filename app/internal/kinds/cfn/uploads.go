@@ -28,8 +28,9 @@ func errTooLarge(file string) error {
 	return userError("%s is over CloudFormation's limit of 1 MB; split it into several stacks", file)
 }
 
-// childKey is new for each change set, so a plan and its apply both change every URL, and get the same
-// answers. An apply's keys are outside "chant-*", which may expire and part of which plans can write.
+// childKey returns the S3 key of a nested stack's template. It is new for each change set, so that a plan and its apply
+// both change every URL and get the same changes. An apply's keys are outside "chant-*", which may expire and part of
+// which plans can write.
 func (up *uploader) childKey(set *changeSet, handle string) string {
 	key := set.name + "/" + strings.TrimPrefix(handle, handlePrefix) + ".template"
 	if set.temporary() {
@@ -82,7 +83,7 @@ func (up *uploader) attach(ctx context.Context, set *changeSet, in *cf.CreateCha
 	return err
 }
 
-// uploadChildren returns what turns handles into URLs.
+// uploadChildren uploads the templates of nested stacks, and returns a replacer from their handles to their URLs.
 func (up *uploader) uploadChildren(ctx context.Context, set *changeSet) (*strings.Replacer, error) {
 	if up.Bucket == "" && len(up.bundle.byHandle) > 0 {
 		return nil, userError(`%s has nested stacks, which CloudFormation reads from S3; set "templateBucket" to a bucket in the stack's region`, up.File)
@@ -145,7 +146,8 @@ func (up *uploader) possibleUploads(set *changeSet) (keys []string) {
 	return keys
 }
 
-// deleteUploads keeps the children of an executed change set, because a later update may roll back to them.
+// deleteUploads deletes a change set's templates from S3. It keeps the nested templates of an executed one, because a
+// later update may roll back to them.
 func (up *uploader) deleteUploads(ctx context.Context, set *changeSet) (all error) {
 	for _, key := range set.uploads {
 		if set.executed && key != set.name {

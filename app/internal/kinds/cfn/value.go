@@ -23,7 +23,8 @@ const (
 	fnImport      = "Fn::ImportValue"
 	fnFindInMap   = "Fn::FindInMap"
 	fnStackOutput = "Fn::GetStackOutput"
-	// These two replace a parameter. They never evaluate, so they remain in every value that it reaches.
+	// These two markers stand for an unknown or a secret parameter. They never evaluate, so they remain in every value
+	// that uses the parameter.
 	fnUnknown = "Fn::ChantUnknown"
 	fnSecret  = "Fn::ChantSecret" //nolint:gosec // a marker
 

@@ -38,7 +38,7 @@ func isZero(v digest.Value) bool {
 	return v.IsNull() || slices.Contains([]string{"false", "0", `""`, "[]"}, v.String())
 }
 
-// fate decides on a field that has left the manifest.
+// fate says whether a field that has left the manifest is removed, is reset or stays.
 func (o *object) fate(f rest.Dropped) rest.Fate {
 	locked, _ := f.Live.Get("isLocked").Bool()
 	switch {

@@ -73,7 +73,8 @@ func read(ctx context.Context, src rest.Source, vars rest.Vars) (_ *deployment, 
 	return d, err
 }
 
-// tokens never falls back to the machine's own identity.
+// tokens returns a source of access tokens for the credentials in vars. It never falls back to the machine's own
+// identity.
 func tokens(ctx context.Context, vars rest.Vars) (func(context.Context) (string, error), error) {
 	if vars["GOOGLE_IMPERSONATE_SERVICE_ACCOUNT"] != "" {
 		return nil, errors.New("GOOGLE_IMPERSONATE_SERVICE_ACCOUNT is not supported; use a credentials file that impersonates the account")

@@ -69,7 +69,7 @@ func documents(f rest.File) (nodes []*project.Node, err error) {
 
 const domain = "cnrm.cloud.google.com/"
 
-// unsupportedError stands whatever values the step's fields get.
+// unsupportedError is a fault of the manifest that no value of the step's fields could correct.
 type unsupportedError struct{ error }
 
 func (unsupportedError) Unwrap() error { return errors.ErrUnsupported }

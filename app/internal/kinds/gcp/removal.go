@@ -23,7 +23,7 @@ var losses = map[string]string{
 	"IAMServiceAccount":   "ends its keys, and a new account with its name does not get its roles",
 }
 
-// id has no project for a bucket, whose name is global.
+// id returns the resource's full name. That of a bucket has no project, because bucket names are global.
 func (o *object) id() string { return o.host + ".googleapis.com/" + o.fill(o.path) }
 
 func (o *object) resource() kinds.Resource {

@@ -25,7 +25,8 @@ type change struct {
 	secrets    []string // whose names are not in their paths
 	rewrite    object   // absent if server-side apply makes the change
 	warnings   []string
-	// redundant is as in handover. inheritable says that the object leaves a stack that holds other fields.
+	// redundant are the field managers of other stacks that own only what this step owns too. inheritable says that the
+	// object comes from another stack, which still holds fields that the manifest lacks.
 	redundant   []string
 	inheritable bool
 }
@@ -161,7 +162,7 @@ func (ch change) redacted(attributes []changeset.Attribute, hideAll bool) (shown
 	return shown
 }
 
-// secretField includes annotations, because some tools copy a Secret's data there.
+// secretField matches the paths to hide in a Secret. It includes annotations, because some tools copy the data there.
 var secretField = regexp.MustCompile(`^(data|metadata\.annotations)\b`)
 
 // looksSecret finds credentials outside Secrets. A change set that showed one could not be

@@ -93,7 +93,7 @@ func (c *client) mask(diagnostics string) string {
 // noise is kubectl's own log lines, and its advice on flags that a step cannot set.
 var noise = regexp.MustCompile(`(?m)^[EWI]\d{4} \d\d:.*\n|(?s:Please review the fields above.*?#conflicts\n?)`)
 
-// withoutNoise keeps the log line in which some builds of kubectl report their error.
+// withoutNoise removes noise from kubectl's standard error. It keeps the error that some builds report in a log line.
 func withoutNoise(stderr string) string {
 	return noise.ReplaceAllStringFunc(stderr, func(line string) string {
 		_, cause, _ := strings.Cut(line, `"command failed" err=`)
@@ -164,8 +164,8 @@ func (c *client) get(ctx context.Context, objects ...object) (map[string]object,
 	return c.decode(c.run(ctx, objects, "get", "--filename=-", "--ignore-not-found", "--output=json", "--show-managed-fields"))
 }
 
-// raw sends one request to a complete path. Only some versions of kubectl put the path of the server's URL
-// before it, so the cluster "origin" has none.
+// raw sends one request to a complete API path. Only some versions of kubectl prepend the path of the server's URL, so it
+// uses the kubeconfig's cluster "origin", whose URL has no path.
 func (c *client) raw(ctx context.Context, verb, uri string, body ...object) (exec.Result, error) {
 	args := []string{verb, "--cluster=origin", "--raw=" + uri}
 	if len(body) > 0 {

@@ -65,7 +65,8 @@ func (c *client) declaration(ctx context.Context, s step, src *source) (declarat
 	return found, nil
 }
 
-// aliasOf returns "" unless Config Connector deploys the object.
+// aliasOf returns the kinds.Resource alias of the Google resource that Config Connector deploys from an object, or "" for
+// any other object.
 func aliasOf(o object) string {
 	if !strings.HasSuffix(o.typ(), ".cnrm.cloud.google.com") {
 		return ""

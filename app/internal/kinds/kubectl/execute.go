@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// execute writes, waits and then deletes, because the old pods of a failed rollout may need what has left
-// the manifest. It is safe to interrupt at any point.
+// execute applies the objects, waits for their rollouts, and only then prunes, because the old pods of a failed rollout
+// may need what has left the manifest. It is safe to interrupt at any point.
 func (c *client) execute(ctx context.Context, p *plan, all []change, releaseSlot func()) error {
 	pending := c.rollouts(ctx, p, all)
 	err := c.writeAll(ctx, p.step, all)
@@ -37,7 +37,7 @@ func (c *client) execute(ctx context.Context, p *plan, all []change, releaseSlot
 	return c.prune(ctx, all)
 }
 
-// logFailure is for writes that change only field managers. The objects match the plan without them.
+// logFailure warns of a failed write that would only have changed field managers. The objects match the plan without it.
 func (c *client) logFailure(err error) {
 	if stderrOf(err) != "" {
 		c.warn("Field managers were not updated: " + err.Error())

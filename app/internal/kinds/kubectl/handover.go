@@ -14,7 +14,7 @@ const stackManager = "chant:"
 type handover struct {
 	redundant []string // own only what this step owns too
 	holding   []string // own fields that the manifest does not have
-	// blocksRemoval says that one of those fields has just left the manifest.
+	// blocksRemoval says that a manager in holding owns a field that has just left the manifest.
 	blocksRemoval bool
 }
 

@@ -87,7 +87,7 @@ func (s step) waits(followed bool) bool {
 	return *s.Wait
 }
 
-// timeout is zero if the field is invalid.
+// timeout returns the step's "timeout", ten minutes by default. It is zero if the field is invalid.
 func (s step) timeout() time.Duration {
 	limit, _ := project.ParseDuration(cmp.Or(s.Timeout, "10m"))
 	return limit

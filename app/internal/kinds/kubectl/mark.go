@@ -6,9 +6,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// markManager marks what an unfinished apply wrote although the files had not changed, as in a first
-// deployment or a repair of drift. No version of the step can tell the next plan about those writes.
-// The mark is a second owner of the stack's label, so it changes no value and starts no rollout.
+// markManager is a field manager that marks the objects that an unfinished apply wrote although their files had not
+// changed, as in a first deployment or a repair of drift. The next plan could not learn of those writes from the files.
+// It only co-owns the stack's label, so it changes no value and starts no rollout.
 const markManager = "chant-unfinished"
 
 // setMarks adds or removes the marks of those objects that the step owns.

@@ -79,7 +79,8 @@ func (o object) normalized() object {
 	})
 }
 
-// appliedBy distinguishes a manager's objects from those a controller copied its labels to.
+// appliedBy reports whether a field manager has applied the object. Labels would not tell, because controllers copy them
+// to other objects.
 func (o object) appliedBy(manager string) bool {
 	return slices.ContainsFunc(items(o.Get("metadata").Get("managedFields")), func(m digest.Value) bool {
 		return text(m, "manager") == manager && text(m, "operation") == "Apply"

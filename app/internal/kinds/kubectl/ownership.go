@@ -78,7 +78,8 @@ func (s step) checkShared(live, dryRun object) (warnings []string, err error) {
 	return slices.Compact(warnings), nil
 }
 
-// fieldName leaves out the keys of list items, which are values.
+// fieldName turns a path of managedFields into a dotted field name. It leaves out the keys of list items, which contain
+// values.
 func fieldName(path []string) string {
 	var names []string
 	for _, key := range path {

@@ -130,7 +130,8 @@ func (c *client) readVersions(ctx context.Context, t engine.Target, p *plan, src
 	return past, err
 }
 
-// respectClaims removes no object, and no field of another stack, that another step declares.
+// respectClaims drops the deletions of objects that another step declares. An object that comes from another stack loses
+// that stack's fields only if no other step declares it.
 func (c *client) respectClaims(ctx context.Context, t engine.Target, p *plan, all []change) ([]change, error) {
 	if !slices.ContainsFunc(all, func(ch change) bool { return ch.action == changeset.Delete || ch.inheritable }) {
 		return all, nil

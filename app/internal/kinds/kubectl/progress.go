@@ -34,7 +34,7 @@ func (c *client) track(objects []object, output string, err error) {
 	}
 }
 
-// wrote records the outcome of a write, which is only the second half of a replacement.
+// wrote records the outcome of writing an object. For a replacement, that is the outcome of only its create.
 func (c *client) wrote(o object, outcome record.Outcome) {
 	action := run.Whole
 	if _, replaced := c.progress.Resources[o.address()][changeset.Delete]; replaced {

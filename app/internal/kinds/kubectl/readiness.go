@@ -58,7 +58,8 @@ func (p *plan) planWait(past history, all []change, followed bool) (warnings []s
 	return warnings
 }
 
-// planGivingUp makes turning a failed wait off a change that needs an approval, because it releases later environments.
+// planGivingUp sets p.givesUp if the step no longer waits for a workload that an unfinished apply left unready. That
+// needs an approval, because it lets later environments go ahead.
 func (p *plan) planGivingUp(past history, all []change, followed bool) (warnings []string) {
 	if !slices.ContainsFunc(past.steps, func(s step) bool { return s.waits(followed) }) {
 		return nil

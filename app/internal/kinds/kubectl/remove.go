@@ -57,7 +57,8 @@ func (c *client) remove(ctx context.Context, read object) error {
 	return userError("%s was not deleted, because it keeps changing", read.address())
 }
 
-// deleteVersion uses --raw, because kubectl has no flag for preconditions.
+// deleteVersion deletes an object only if it still has the same UID and resource version. It uses --raw, because kubectl
+// has no flag for preconditions.
 func (c *client) deleteVersion(ctx context.Context, o object) error {
 	meta := o.Get("metadata")
 	options := object{digest.ObjectOf(fields{

@@ -70,7 +70,8 @@ func (c *client) planChange(ctx context.Context, s step, o, live, dryRun object)
 	return ch, nil
 }
 
-// rewrite fails if the object has changed since its dry run.
+// rewrite replaces a whole object, and then restores its field managers. It fails if the object has changed since its dry
+// run.
 func (c *client) rewrite(ctx context.Context, whole object) error {
 	if err := c.report(c.run(ctx, []object{whole}, "replace", "--filename=-", "--field-manager="+rewriteManager)); err != nil {
 		return err

@@ -40,7 +40,7 @@ func (c *client) rollouts(ctx context.Context, p *plan, all []change) (pending [
 	return pending
 }
 
-// wait polls, because that needs no verb but get.
+// wait waits for the rollouts. It polls, because that needs no permission but get.
 func (c *client) wait(ctx context.Context, s step, pending []*rollout) error {
 	if len(pending) == 0 {
 		return nil

@@ -54,7 +54,8 @@ func parseDocuments(name string, data []byte) ([]document, error) {
 	}
 }
 
-// yamlError gives the library's words a position and a next step.
+// yamlError turns an error of the YAML library into one for users, with its position and advice, and without quoted
+// values.
 func yamlError(name string, data []byte, err error) error {
 	problem := strings.Join(strings.Fields(quotedValue.ReplaceAllString(err.Error(), "")), " ")
 	m := yamlProblem.FindStringSubmatch(problem)

@@ -158,7 +158,8 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	return out, err
 }
 
-// warnings adds what the attributes cannot show: that a hidden value is removed, and what stays.
+// warnings returns a plan's warnings, and adds what its attributes cannot show: that a hidden value is removed, and which
+// fields keep their values although the files do not set them.
 func (s session) warnings(p Plan) []string {
 	all := slices.Clone(p.Warnings)
 	var unmanaged []string

@@ -19,7 +19,7 @@ type Dropped struct {
 type Fate struct {
 	// Reset is the value to write instead.
 	Reset digest.Value
-	// ByField decides on each field that was set in the object, and keeps its others.
+	// ByField says that the field is an object whose dropped fields are judged one by one. Its other fields stay.
 	ByField bool
 	// Stays says that it cannot be removed.
 	Stays bool

@@ -53,7 +53,7 @@ func (d driver) Declared(ctx context.Context, t engine.Target) ([]kinds.Resource
 	return resources, nil
 }
 
-// list also adds the version's secrets to the session.
+// list returns the resources of one version of the step, and adds that version's secrets to the session.
 func (d driver) list(ctx context.Context, s *session, src Source) (Inventory, error) {
 	inventory, err := d.List(ctx, src, varsOf(s.target))
 	s.listedSecrets = append(s.listedSecrets, inventory.Secrets...)

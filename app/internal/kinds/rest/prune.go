@@ -89,7 +89,8 @@ func inspect(ctx context.Context, resources []Declaration) ([]*candidate, error)
 	return slices.DeleteFunc(all, func(c *candidate) bool { return !c.Exists }), errs.First()
 }
 
-// holds reports whether a step needs the resource. There is no reason if it has only moved.
+// holds reports whether a step still needs a resource that would be deleted, and why. The reason is "" if the resource
+// has only moved to another step.
 func (p Past) holds(c *candidate) (held bool, reason string, err error) {
 	for _, r := range append([]kinds.Resource{c.Resource}, c.Takes...) {
 		member, itself, err := p.Holder(r.ID)

@@ -86,7 +86,7 @@ func (s *State) attempt(st *Stack, next *deployment) bool {
 	return true
 }
 
-// commit succeeds even if an old resource cannot be deleted.
+// commit completes an operation on a stack and its children. It succeeds even if an old resource cannot be deleted.
 func (s *State) commit(st *Stack, next *deployment) {
 	for id, child := range next.children {
 		st.children[id].updated = s.now()
