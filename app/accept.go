@@ -10,10 +10,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// AcceptLedger takes the ledger of one served repository as its remote has it
-// now, in the server's own clone, after an operator looked at why it was refused.
-// It may run beside the server, which goes on with the next thing it settles. It
-// returns the tip that is trusted now, "" for a ledger that is not there.
+// AcceptLedger makes the server trust a repository's ledger as the remote has it now, after an operator has checked why
+// it was refused. It may run beside the server. It returns the newly trusted tip, or "" if there is no ledger.
 func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip string, err error) {
 	repo, err := c.Named(repository)
 	if err != nil {
@@ -55,7 +53,7 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 	return snap.Tip(), err
 }
 
-// acceptRecords makes the server believe the records of others up to a commit.
+// acceptRecords makes the server believe the ledger records that other hosts wrote, up to a commit.
 func acceptRecords(ctx context.Context, c *config.Config, repoKey, tip string) error {
 	db, err := openExisting(ctx, c)
 	if err != nil {
@@ -64,7 +62,7 @@ func acceptRecords(ctx context.Context, c *config.Config, repoKey, tip string) e
 	return errors.Join(acceptedLedger{db, repoKey}.accept(ctx, tip), ledgerScans{db, repoKey}.accept(ctx, tip), db.Close())
 }
 
-// acceptedLedger stores the commit up to which the server believes the records of others.
+// acceptedLedger stores the commit up to which the server believes the ledger records that other hosts wrote.
 type acceptedLedger struct {
 	db      *store.DB
 	repoKey string

@@ -50,7 +50,7 @@ type Server struct {
 	clones  *clones // nil before a forge is connected
 
 	current atomic.Pointer[service]
-	// announcing keeps the rules in the database and those of current the same for a reader.
+	// announcing is held so that a reader never sees the rules in the database differ from those of the current service.
 	announcing sync.RWMutex
 	// connected is closed once a service has a forge.
 	connected chan struct{}
@@ -58,7 +58,8 @@ type Server struct {
 	refused atomic.Pointer[httpd.RefusedReload]
 }
 
-// service is the parts that one version of the settings is wired into. A request or a job keeps the one that it began with.
+// service has the parts that are wired from one version of the settings. A request or a job keeps the service that it
+// began with, even across a reload.
 type service struct {
 	*Server
 
@@ -69,7 +70,7 @@ type service struct {
 	jobs    *jobs.Jobs
 	groups  *groupEnder
 	handler http.Handler
-	// closing is closed when it takes no more requests.
+	// closing is closed when the service takes no more requests.
 	closing chan struct{}
 	close   func()
 }
@@ -97,7 +98,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	return s, nil
 }
 
-// counted is the way to a forge's API.
+// counted returns a transport that counts the requests to a forge's API in the metrics.
 func (s *Server) counted(forge engine.Instance) http.RoundTripper {
 	return s.metrics.Transport(forge, http.DefaultTransport)
 }
@@ -146,7 +147,7 @@ func (s *service) wire(ctx context.Context) error {
 	return err
 }
 
-// fault keeps the text of an error that people see the reference of.
+// fault logs an internal error, and returns a short reference that users are shown in place of its text.
 func (s *Server) fault(ctx context.Context, err error) (ref string) {
 	ref = uuid.NewString()[:8]
 	s.log.ErrorContext(ctx, "internal error", "ref", ref, "error", err)
@@ -188,11 +189,10 @@ func (s *Server) release() error {
 	return errors.Join(s.inbox.Close(), s.db.Close())
 }
 
-// handover is how long a server waits for the one before it to end.
+// handover is how long a starting server waits for the previous one to release the state directory.
 const handover = 5 * time.Second
 
-// takeState locks the state directory for this process, and writes its number
-// into the lock for one that comes too late.
+// takeState locks the state directory, and writes the process ID into the lock file for a second server to report.
 func (s *Server) takeState(ctx context.Context, stateDir string) error {
 	path := filepath.Join(stateDir, serverLock)
 	short, cancel := context.WithTimeout(ctx, handover)
@@ -272,9 +272,8 @@ func (s *service) wireJobs(where *sites, kept *storage.Facts, st *stage.Stage, n
 	return j
 }
 
-// ready tells what keeps the server from working now: what it found at its start,
-// and may have gone since. That the forge cannot be reached is not among it: a
-// server taken off the net for that would lose deliveries.
+// ready returns why the server cannot work now: its database, its state directory or a prerequisite is unusable. It does
+// not check the forge, because a server that a load balancer took out for that would lose webhooks.
 func (s *service) ready(ctx context.Context) error {
 	errs := []error{under("database", s.db.Read.PingContext(ctx)), prerequisites(s.config)}
 	probe, err := os.CreateTemp(s.config.StateDir, ".ready-")
@@ -285,7 +284,7 @@ func (s *service) ready(ctx context.Context) error {
 	return errors.Join(append(errs, under("stateDir", err))...)
 }
 
-// notTaken logs what the forge does not let us say.
+// notTaken logs a write that the forge rejected.
 func (s *Server) notTaken(ctx context.Context, what string, err error) {
 	s.log.WarnContext(ctx, "the forge rejected a write", "what", what, "error", err)
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// archivedRow is the setting with what the forge said last. It is stored, because workers do not ask.
+// archivedRow names the settings row that says whether a repository is archived. The forge's answer is stored, because
+// workers do not ask the forge.
 func archivedRow(repo engine.Repo) string { return "archived " + repo.Key() }
 
 func (s *sites) isArchived(ctx context.Context, repo engine.Repo) (bool, error) {
@@ -23,7 +24,7 @@ func (s *sites) isArchived(ctx context.Context, repo engine.Repo) (bool, error) 
 	return string(value) == "true", err
 }
 
-// askAndNote is ask that stores whether the repository is archived.
+// askAndNote reads a repository from its forge, as ask does, and stores whether it is archived.
 func (s *sites) askAndNote(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
 	known, archived, err := s.describe(ctx, forge, repo)
 	if err != nil {
@@ -71,7 +72,8 @@ func (s *sites) active(ctx context.Context) ([]store.Repo, error) {
 	return s.withoutArchived(ctx, stored, s.serves)
 }
 
-// shown filters stored repositories for lists. One that is named stays when it is archived, so that the overview can say so.
+// shown returns the stored repositories that pages list. An archived one stays if the settings name it, so that the
+// overview can say that it is archived.
 func (s *sites) shown(ctx context.Context, stored []store.Repo) ([]store.Repo, error) {
 	return s.withoutArchived(ctx, stored, s.onlyMatches)
 }

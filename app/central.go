@@ -39,7 +39,8 @@ func (s *sites) serverOf(repo engine.Repo) repository.Server {
 	return server
 }
 
-// ledgerScans has two rows, so that a scan which ends late cannot undo what the operator has accepted.
+// ledgerScans stores how far a repository's ledger has been checked under the server's rules. The commit that the
+// operator has accepted has its own row, so that a scan which ends late cannot overwrite it.
 type ledgerScans struct {
 	db      *store.DB
 	repoKey string

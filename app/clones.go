@@ -25,7 +25,7 @@ type clones struct {
 	stateDir string
 	holder   string // of leases
 	now      func() time.Time
-	// accepted is needed with a seal.
+	// accepted returns the store of the commit up to which a ledger is trusted. Only a sealed ledger needs it.
 	accepted func(repoKey string) ledger.Accepted
 
 	mu   sync.Mutex // never held while git runs
@@ -40,7 +40,7 @@ func newClones(stateDir, holder string) *clones {
 	return &clones{stateDir: stateDir, holder: holder, now: time.Now, open: map[string]*opened{}, auths: map[engine.Instance]func(engine.Repo) git.Auth{}}
 }
 
-// opened is the one clone of a repository, whatever it is called.
+// opened is the one clone of a repository. It stays the same when the repository is renamed.
 type opened struct {
 	mu     sync.Mutex // while it is opened or its remote moves
 	url    string
@@ -93,7 +93,8 @@ func (c *clones) authorize(forge engine.Instance, auth func(engine.Repo) git.Aut
 	c.auths[forge] = auth
 }
 
-// newestAuth follows authorize. Without that, as in a command, it is own.
+// newestAuth returns git credentials that always use those last given to authorize. If authorize was never called for the
+// forge, as in a command, it returns own.
 func (c *clones) newestAuth(repo engine.Repo, own git.Auth) git.Auth {
 	c.mu.Lock()
 	defer c.mu.Unlock()

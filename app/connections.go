@@ -23,15 +23,14 @@ import (
 	hooksgitlab "github.com/chant-bot/chant/webhooks/gitlab"
 )
 
-// connection is one forge: how it is asked and told, and how its deliveries are
-// read.
+// connection is one configured forge: the client of its API, and the decoder of its webhooks.
 type connection struct {
 	instance engine.Instance
 	first    bool // of its kind
 	shared   bool // we write as an account that a person may use too
 	decoder  webhooks.Decoder
-	// reach finds the connection that may serve a repository, forget drops what
-	// is kept of an installation, and moved which one serves a repository.
+	// reach returns the API client for a repository. forget drops what is cached about an app's installation, and moved
+	// drops the cached installation of a repository.
 	reach  func(ctx context.Context, repo engine.Repo) (forges.Forge, error)
 	forget func(installation int64)
 	moved  func(repo engine.Repo)
@@ -45,10 +44,10 @@ type connection struct {
 // connections are the configured forges.
 type connections []*connection
 
-// via gives what the API of a forge is reached through.
+// via returns the HTTP transport for a forge's API.
 type via func(engine.Instance) http.RoundTripper
 
-// direct counts nothing.
+// direct is the via that records no metrics.
 func direct(engine.Instance) http.RoundTripper { return http.DefaultTransport }
 
 // connect makes the connections. It sends nothing. The error names every one
@@ -119,7 +118,7 @@ func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) er
 	return open()
 }
 
-// orUsual is the address of the API, which is usually below that of the pages.
+// orUsual returns the configured URL of a forge's API, or else path below its web URL.
 func orUsual(f config.Connection, path string) string {
 	if f.APIURL != "" {
 		return f.APIURL
@@ -147,14 +146,14 @@ func (f connections) For(ctx context.Context, repo engine.Repo) (forges.Forge, e
 	return c.reach(ctx, repo)
 }
 
-// Forget drops what is kept of an installation whose grant changed.
+// Forget drops what is cached about an app's installation whose access has changed.
 func (f connections) Forget(installation int64) {
 	for _, c := range f {
 		c.forget(installation)
 	}
 }
 
-// self is the id of the account we write as where a repository is.
+// self returns the ID of chant's own account on a repository's forge.
 func (f connections) self(ctx context.Context, repo engine.Repo) (int64, error) {
 	c, err := f.of(repo.Instance)
 	if err != nil {
@@ -171,7 +170,7 @@ func (f connections) self(ctx context.Context, repo engine.Repo) (int64, error) 
 	return actor.ID, err
 }
 
-// tokenBlock completes the forge that the configuration mentions.
+// tokenBlock returns the settings to add so that a partly configured forge has a token, a URL and a webhook secret.
 func tokenBlock(c *config.Config) snippet.Block {
 	key := "github"
 	forge := c.GitHub

@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// configuredCredentials hands out the sets of the configuration, read anew each time so
-// that a rotated file or a minted token is the one used.
+// configuredCredentials provides the credentials that the settings name. It loads them anew each time, so that it picks
+// up a rotated file or a new token.
 type configuredCredentials struct {
 	config *config.Config
 	// inForce returns the settings of the last reload. It is nil for a command.
@@ -71,8 +71,8 @@ func entryOf(c *config.Config, a stage.Access) (config.Credentials, bool) {
 	return config.Credentials{}, false
 }
 
-// renewed returns an entry as newer settings have it, because a rotation revokes the keys that a running apply began with.
-// If those settings give it to other roots or to another pool, or lack it, the apply ends with its own.
+// renewed returns a credentials entry as the newer settings have it, because a rotation revokes the keys that a running
+// apply began with. It returns own if they lack the entry, or give it other roots, other owners or another pool.
 func renewed(newer *config.Config, own config.Credentials, a stage.Access) config.Credentials {
 	e, found := entryOf(newer, a)
 	if found && newer.Uses(e) && slices.Equal(e.Roots, own.Roots) && slices.Equal(e.Owners, own.Owners) {

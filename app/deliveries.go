@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/webhooks"
 )
 
-// receivers are the webhook endpoints by what follows /webhooks/: each forge's
-// kind and host, and the kind alone for the first of a kind.
+// receivers returns the webhook handlers, keyed by the path after /webhooks/. That is KIND/HOST, and also just KIND for
+// the first forge of each kind.
 func (s *service) receivers(where *sites) map[string]http.Handler {
 	out := map[string]http.Handler{}
 	for _, c := range s.forges {
@@ -26,7 +26,7 @@ func (s *service) receivers(where *sites) map[string]http.Handler {
 	return out
 }
 
-// inbox maps a decoded delivery to its row, and counts it.
+// inbox stores a decoded webhook in the database, and counts it in the metrics.
 type inbox struct {
 	*store.Inbox
 

@@ -16,10 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
-// drivers makes two terraform drivers a repository and env, one that plans and
-// one that applies. All that plan share one pool, and all that apply another: an
-// apply may take hours and a pull request many plans, and neither is to wait for
-// the other.
+// drivers makes two Terraform drivers for each repository and environment: one plans and one applies. Plans and applies
+// have separate process pools, so that neither waits for the other.
 type drivers struct {
 	stage.DriverPool
 	config *config.Config
@@ -51,7 +49,7 @@ func (d *drivers) For(repo engine.Repo, env, binary string, kind stage.Credentia
 	return d.DriverPool.For(repo, env, binary, kind)
 }
 
-// running is how many planners' processes run, by what they do.
+// running returns the number of running Terraform processes, for plans and for applies.
 func (d *drivers) running() map[string]int {
 	out := map[string]int{}
 	for kind, pool := range d.pools {
@@ -73,9 +71,8 @@ func (d *drivers) groupKey() (sealed.Key, error) {
 	return key, nil
 }
 
-// lookForGroups tells the log which applies of groups did not end. Where their runs are
-// kept they are carried on; the others end by themselves (groupEnder), or in the next
-// apply of their environment, which says why where they can't.
+// lookForGroups logs the interrupted applies of groups. A stored run resumes its own group. groupEnder, or the
+// environment's next apply, recovers the others.
 func (s *service) lookForGroups(ctx context.Context, d *drivers) error {
 	left, err := d.unendedGroups()
 	for _, u := range left {
@@ -84,7 +81,7 @@ func (s *service) lookForGroups(ctx context.Context, d *drivers) error {
 	return err
 }
 
-// unendedGroups are those of every repository and environment.
+// unendedGroups returns the interrupted applies of groups, in every repository and environment.
 func (d *drivers) unendedGroups() ([]engine.UnendedGroup, error) {
 	key, err := d.groupKey()
 	if err != nil {
@@ -117,9 +114,8 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.Cred
 	}
 }
 
-// cacheDir keeps the providers that inits downloaded, apart for every repository
-// and env, and for what plans and what applies: what the code of a pull request
-// made an init download is never what an apply runs.
+// cacheDir returns the directory for downloaded providers. Each repository and environment has one for plans and one for
+// applies, so that an apply never runs a provider that a pull request's code has downloaded.
 func (d *drivers) cacheDir(repo engine.Repo, env string, kind stage.CredentialKind) string {
 	return filepath.Join(d.config.StateDir, "providers", dirName(repo.Key()), url.PathEscape(env)+"-"+string(kind))
 }

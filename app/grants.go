@@ -18,7 +18,7 @@ func grantRow(repo engine.Repo, env string, e stage.Entry, id string) string {
 	return fmt.Sprintf("grant %s %s %s %s", repo.Key(), env, e.Name, id)
 }
 
-// adoptedID names the row with the roots that existed before an entry.
+// adoptedID names the settings row that lists the roots which existed before their credentials entry did.
 const adoptedID = "adopted"
 
 // Adopt implements stage.Credentials.

@@ -15,9 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// groupEnder ends the applies of groups that were left in this state directory and that no
-// run carries on: with replicas another one may have taken the run over, which can't end
-// what it has no journal of, and waits for this one.
+// groupEnder recovers the interrupted group applies in this state directory that no run resumes. Another replica may have
+// taken the run over, but it lacks the group's journal and so waits for this one.
 type groupEnder struct {
 	drivers *drivers
 	sites   *sites
@@ -26,7 +25,8 @@ type groupEnder struct {
 	log     *slog.Logger
 }
 
-// endLeft is called from time to time: a run may be given up, or the ledger not be reached.
+// endLeft recovers the interrupted group applies, and logs a failure. It is called repeatedly, because a run may be given
+// up later, or the ledger may be unreachable.
 func (g *groupEnder) endLeft(ctx context.Context) {
 	if err := g.endAll(ctx); err != nil && ctx.Err() == nil {
 		g.log.WarnContext(ctx, "cannot recover an interrupted group apply yet", "error", err)
@@ -49,7 +49,7 @@ func (g *groupEnder) endAll(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// end ends what is left in one environment, unless somebody works on it.
+// end recovers the interrupted group applies of one environment, unless a run is active there or holds its lease.
 func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
 	site, err := g.sites.Open(ctx, left.Repo)
 	if err != nil {

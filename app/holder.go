@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// keptHolder is the name under which leases are taken, and what tells its state
-// directory from a copy of it.
+// keptHolder is the name under which the server takes leases, with the facts that tell its state directory from a copy.
 type keptHolder struct {
 	Holder string `json:"holder"`
 	Host   string `json:"host"`
@@ -22,14 +21,12 @@ type keptHolder struct {
 	Inode  uint64 `json:"inode"`
 }
 
-// holderFile keeps it in the state directory.
+// holderFile stores the keptHolder in the state directory.
 const holderFile = "holder.json"
 
-// holderOf names the holder of leases for a state directory whose lock the
-// caller has. One process at a time has it, so a lease under the same name is
-// left from a process that is dead and is taken over at once, instead of after
-// it expired. A copy of the directory, and one on another machine or after a
-// reboot, is another holder: there nobody knows that the earlier one is dead.
+// holderOf returns the name under which the server takes leases. The caller must have locked the state directory, so a
+// lease with that name belongs to a dead process and can be taken over at once. A copy of the directory, another machine
+// or a reboot gives a new name, because the lock then does not prove that the earlier holder is dead.
 func holderOf(dir string) (string, error) {
 	path := filepath.Join(dir, holderFile)
 	here, err := identityOf(path)
@@ -60,8 +57,7 @@ func holderOf(dir string) (string, error) {
 	return here.Holder, nil
 }
 
-// identityOf is where a file is, which no copy of it shares. The file is made if
-// absent.
+// identityOf returns the host, boot ID, device and inode of a file, which no copy shares. It creates a missing file.
 func identityOf(path string) (keptHolder, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 // included, because only the forge can say whether the name is free.
 func (s *sites) admits(repo engine.Repo) bool { return s.config.Allows(repo) || s.serves(repo) }
 
-// keeper returns the other repository that a listed name still refers to, as the forge has it now. The name
-// is free for claimant once that one is gone, or the operator has listed it under its new name.
+// keeper returns the repository that a name in the settings referred to before claimant took that name on the forge. It
+// finds none once that repository is gone, or the operator has listed it under its new name.
 func (s *sites) keeper(ctx context.Context, name, claimant engine.Repo) (_ store.Repo, found bool, _ error) {
 	key, err := s.settings.Get(ctx, listing(name))
 	if errors.Is(err, store.ErrNotFound) || err == nil && string(key) == claimant.Key() {
@@ -64,7 +64,8 @@ func nameTaken(name, renamed engine.Repo) string {
 		name.FullName(), renamed.FullName())
 }
 
-// bind notes which repository a listed name refers to, and the operator's decision that is due, or "".
+// bind notes which repository a name in the settings refers to. conflict is the message for the operator if another
+// repository has taken the name, or "".
 func (s *sites) bind(ctx context.Context, name engine.Repo, key, conflict string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

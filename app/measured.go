@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// measured serves what is counted, and looks at the queue, the processes and the
-// ledgers when it is asked.
+// measured returns the handler of the metrics. It reads the queue, the processes and the ledgers on each request.
 func (s *service) measured(where *sites, planners *drivers) http.Handler {
 	look := func(ctx context.Context) (metrics.Now, error) {
 		now := metrics.Now{Pending: -1, Running: planners.running()}

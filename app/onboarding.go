@@ -106,7 +106,8 @@ func (o *onboarder) administered(ctx context.Context, repo engine.Repo, login st
 	return target, nil
 }
 
-// reconcile does not wait for the sweep: no webhook has announced these pull requests, and a new rule may block them.
+// reconcile queues the default branch and the open pull requests without waiting for the sweep. No webhook has announced
+// these pull requests, and a new branch rule may block them.
 func (o *onboarder) reconcile(ctx context.Context, target *onboarding.Repository, number int) error {
 	if _, err := o.jobs.Facts.ServedSince(ctx, target.Repo); err != nil {
 		return err

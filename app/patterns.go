@@ -22,7 +22,8 @@ func (s *sites) newFinder() *matching.Finder {
 	return &matching.Finder{List: s.installedMatches, Declared: s.declared, Now: s.now}
 }
 
-// onlyMatches is false for a named repository that was renamed to a match.
+// onlyMatches reports whether a repository is served only through a pattern such as acme/*. That is false if the settings
+// list it under an earlier name.
 func (s *sites) onlyMatches(repo engine.Repo) bool {
 	if !s.config.OnlyMatches(repo) {
 		return false
@@ -45,7 +46,8 @@ func (s *sites) installedMatches(ctx context.Context) (matches []engine.Repo, _ 
 	return slices.DeleteFunc(matches, func(repo engine.Repo) bool { return !s.onlyMatches(repo) }), errors.Join(errs...)
 }
 
-// declared is false for a repository that is empty or that chant cannot see.
+// declared reports whether a commit has a declaration. It is false for a repository that is empty or that chant cannot
+// see.
 func (s *sites) declared(ctx context.Context, repo engine.Repo, sha string) (found bool, err error) {
 	forge, err := s.forges.For(ctx, repo)
 	if err == nil {
@@ -57,7 +59,7 @@ func (s *sites) declared(ctx context.Context, repo engine.Repo, sha string) (fou
 	return found, err
 }
 
-// Ignores implements jobs.Sites. A match is stored once it has shown a declaration.
+// Ignores implements jobs.Sites. A repository that only matches a pattern is stored once it has shown a declaration.
 func (s *sites) Ignores(ctx context.Context, repo engine.Repo, event engine.Event) (bool, error) {
 	if !s.onlyMatches(repo) {
 		return false, nil
@@ -89,7 +91,7 @@ func (s *sites) Matched(ctx context.Context) ([]string, error) {
 	return slices.Sorted(maps.Keys(matched)), findErr
 }
 
-// storedMatches leaves out the archived ones.
+// storedMatches returns the stored repositories that are served only through a pattern, and are not archived.
 func (s *sites) storedMatches(ctx context.Context) ([]store.Repo, error) {
 	stored, err := s.active(ctx)
 	return slices.DeleteFunc(stored, func(repo store.Repo) bool { return !s.onlyMatches(repo.Repo) }), err
@@ -120,7 +122,8 @@ func (s *sites) recheckUnlisted(ctx context.Context, matches []engine.Repo) erro
 // findTimeout leaves a sweep enough time for its other work.
 const findTimeout = 2 * time.Minute
 
-// findMatches stores the matches that have gained a declaration, and updates the names and webhooks of the stored ones.
+// findMatches stores the repositories that match a pattern and have gained a declaration. It also updates the names and
+// webhooks of those that are stored already.
 func (s *sites) findMatches(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
@@ -142,8 +145,8 @@ func (s *sites) findMatches(ctx context.Context) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// addWebhook does for a match what the setup page does for a named repository. An operator who
-// configures the forge in a file manages its webhooks, and an app has one for all repositories.
+// addWebhook does for a repository that matches a pattern what the setup page does for a named repository. An operator
+// who configures the forge in a file manages its webhooks, and an app has one for all repositories.
 func (s *sites) addWebhook(ctx context.Context, repo engine.Repo) error {
 	all := s.config.Forges()
 	at := slices.IndexFunc(all, func(f config.Connection) bool {
@@ -168,7 +171,7 @@ func (s *sites) addWebhook(ctx context.Context, repo engine.Repo) error {
 	return s.settings.Put(ctx, s.db.Write, row, want[:], s.now())
 }
 
-// declaredAmong names the matches with a declaration on their default branch.
+// declaredAmong names the repositories among matches that have a declaration on their default branch.
 func (s *sites) declaredAmong(ctx context.Context, matches []engine.Repo) (names []string, _ error) {
 	for _, repo := range matches {
 		declared, err := s.declared(ctx, repo, "")

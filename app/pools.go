@@ -19,7 +19,8 @@ func layoutOf(c *config.Config) pools.Layout {
 	return pools.Layout{Names: c.PoolNames(), Mapped: len(c.Pools) > 0, Own: c.Pool}
 }
 
-// needsIssuer is false for a worker whose own pool has no cloud role.
+// needsIssuer reports whether this process needs the issuer of OIDC tokens. A worker needs it only if the credentials of
+// its own pool have a cloud role.
 func needsIssuer(c *config.Config) bool {
 	own := func(e config.Credentials) bool { return c.Uses(e) && (e.Plan.HasRole() || e.Apply.HasRole()) }
 	return layoutOf(c).Serves() && c.HasRoles() || slices.ContainsFunc(c.Credentials, own)
@@ -45,7 +46,8 @@ func poolName(listedAs func(engine.Repo) (engine.Repo, bool), repo engine.Repo) 
 	return repo
 }
 
-// recallUnknown reads the listed names again, unless a repository has its own. Another process may have resolved them.
+// recallUnknown reads again which repositories the names in the settings refer to, unless repo's name is known to refer
+// to repo. Another process may have resolved the names.
 func (s *sites) recallUnknown(ctx context.Context, repo engine.Repo) error {
 	s.mu.Lock()
 	known := s.served[listing(repo)] == repo.Key()

@@ -17,10 +17,8 @@ import (
 	"github.com/chant-bot/chant/engine/selectors"
 )
 
-// preflight finds what the server cannot work without: programs, a wall, the
-// files its configuration names, and a connection it can be made of. A server
-// that started without one would say so on pull requests only, one by one. The
-// error names everything that is missing.
+// preflight checks what the server cannot work without: programs, a sandbox, the files that its settings name, and the
+// forge's settings. Otherwise each lack would show only on pull requests. The error names everything that is missing.
 func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, connections, error) {
 	wall, wallErr := exec.DetectWall(ctx, c.Isolation)
 	var forges connections
@@ -41,8 +39,7 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 	return wall, forges, nil
 }
 
-// prerequisites are those that can go away while the server runs. Nothing is run
-// to find out.
+// prerequisites checks the programs and files that can disappear while the server runs. It runs no program.
 func prerequisites(c *config.Config) error {
 	if c.Pool == pools.None { // it runs no repository code
 		return nil
@@ -72,8 +69,8 @@ func isDirectory(path string) error {
 	return nil
 }
 
-// available tells why a set cannot be handed out. A command is found, not run: it
-// may mint something.
+// available returns why a set of credentials cannot be loaded, or nil. It looks a command up but does not run it, because
+// that may create a token.
 func available(set config.CredentialsSet, kind stage.CredentialKind) error {
 	if len(set.Command) > 0 {
 		if _, err := osexec.LookPath(set.Command[0]); err != nil {

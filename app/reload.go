@@ -90,7 +90,8 @@ func (s *service) sweepNow(ctx context.Context) {
 	}
 }
 
-// refuse tells the log and the overview. Stored settings are tried at every poll, so their error is logged only once.
+// refuse reports a failed reload in the log and on the overview. Stored settings are tried at every poll, so their error
+// is logged only once.
 func (l *lifecycle) refuse(err error, asked bool) {
 	if last := l.refused.Load(); !asked && last != nil && last.Reason == err.Error() {
 		return

@@ -15,10 +15,9 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Replay has the server work a stored delivery off once more, by the rules and
-// the state of the forge of that moment: what it asked for and was done is not
-// done twice. by is who asks, for the audit. It returns the delivery in words, and
-// whether it was queued: one that waits for its turn is left to it.
+// Replay queues a stored webhook delivery again. The server handles it under the rules and the forge's state at that
+// time, and repeats nothing that is already done. by names the operator in the audit log. Replay returns a description of
+// the delivery, and whether it queued it; one that is still waiting is left alone.
 func Replay(ctx context.Context, c *config.Config, id int64, by string) (what string, queued bool, err error) {
 	d, err := openExisting(ctx, c)
 	if err != nil {

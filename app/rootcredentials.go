@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// rootCredentials gives each root its entry and its tokens. Grants are in the database, because
-// they extend the operator's settings and no push may change them.
+// rootCredentials gives each root its credentials entry and its tokens. Grants are in the database, because they extend
+// the operator's settings and no push may change them.
 type rootCredentials struct {
 	configuredCredentials
 

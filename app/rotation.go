@@ -61,8 +61,8 @@ func (f connections) follow(next connections) {
 	}
 }
 
-// in returns credentials of the form "PREFIX TOKEN" or "PREFIX BASE64(USER:TOKEN)" with the current token.
-// Adapters know only the one that the server started with. Any other credentials are unchanged.
+// in puts the current token into credentials of the form "PREFIX TOKEN" or "PREFIX BASE64(USER:TOKEN)", because adapters
+// know only the token that the server started with. It returns other credentials unchanged.
 func (r *rotating) in(credentials string) string {
 	first, at := string(r.secret.Value()), strings.LastIndexByte(credentials, ' ')+1
 	if first == "" {

@@ -157,7 +157,8 @@ func (t *rulesTrial) storedAndNamed(ctx context.Context) (repos []engine.Repo, _
 	return repos, nil
 }
 
-// newMatches lists the matches with a declaration that the next sweep would store. With an error, it returns some.
+// newMatches lists the repositories that the next sweep would store, because they match a pattern and have a declaration.
+// With an error, the list is partial.
 func (t *rulesTrial) newMatches(ctx context.Context, known []engine.Repo) (found []engine.Repo, _ error) {
 	matches, err := t.proposed.installedMatches(ctx)
 	errs := []error{err}
@@ -178,7 +179,8 @@ func (t *rulesTrial) concerns(repo engine.Repo) bool {
 	return len(servedRules(t.now, repo).Enforced())+len(servedRules(t.proposed, repo)) > 0
 }
 
-// servedRules selects as serverOf does. The first name is the present one. A repository that is not served has no rules.
+// servedRules returns the server's rules that select a repository under any of its names, as serverOf does. The first
+// name is the present one. A repository that is not served has no rules.
 func servedRules(s *sites, names ...engine.Repo) central.Set {
 	if !slices.ContainsFunc(names, s.serves) && !slices.ContainsFunc(names, s.config.Allows) {
 		return nil
@@ -186,7 +188,7 @@ func servedRules(s *sites, names ...engine.Repo) central.Set {
 	return s.config.RulesOf(append(names, poolName(s.listedAs, names[0]))...)
 }
 
-// check returns nothing for an archived repository.
+// check returns what the proposed rules would affect in one repository. It returns nothing for an archived one.
 func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulecheck.Found, _ error) {
 	s := t.now
 	connection, err := s.forges.of(listed.Instance)

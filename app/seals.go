@@ -17,7 +17,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// seals are the keys from which those of the repositories are derived. The zero value seals nothing.
+// seals are the master keys from which the key that seals each repository's ledger is derived. The zero value seals
+// nothing.
 type seals struct {
 	current []byte
 	// former are those that the server generated while it ran without its database. They only verify.
@@ -26,7 +27,7 @@ type seals struct {
 
 func sealKey() generatedSecret { return generatedSecret{row: "ledger seal", file: "seal.key"} }
 
-// The former keys are kept like the current one, one on each line.
+// The former keys are stored like the current one, in a settings row and in a file, with one key on each line.
 const (
 	formerSealsRow  = "former ledger seals"
 	formerSealsFile = "former-seals.key"
@@ -76,7 +77,8 @@ func loadSeals(ctx context.Context, db *store.DB, stateDir string) (seals, error
 	return seals{current: current, former: former}, err
 }
 
-// generatedLength is that of rand.Text. A shorter key was cut off while it was written, and could be guessed.
+// generatedLength is the length of a key from rand.Text. A shorter key was cut off while it was written, and could be
+// guessed.
 const generatedLength = 26
 
 func readKeys(path string) ([][]byte, error) {

@@ -121,9 +121,8 @@ func (s *sites) describe(ctx context.Context, forge forges.Forge, repo engine.Re
 	}, info.Archived, nil
 }
 
-// learn remembers what the forge says of a repository. One that is on the
-// allow-list by the name it was asked by is served from then on, whatever it is
-// called later. If that name still refers to another one, learn returns that.
+// learn reads a repository from its forge and stores it. If the settings list the name that it was asked by, it stays
+// served through later renames. If that name still refers to another repository, learn returns the other one.
 func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
 	known, err := s.askAndNote(ctx, forge, repo)
 	if err != nil {
@@ -160,8 +159,7 @@ func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo)
 	return known, err
 }
 
-// listing is the setting that keeps which repository a name of the allow-list
-// resolved to last.
+// listing names the settings row that stores which repository a name of the allow-list last referred to.
 func listing(repo engine.Repo) string {
 	return "listed " + strings.ToLower(repo.Instance.Host+"/"+repo.FullName())
 }
@@ -215,8 +213,8 @@ func (s *sites) Discover(ctx context.Context, name string) (store.Repo, error) {
 	return known, err
 }
 
-// Swept implements jobs.Sites. Something that is not found within a repository is
-// not the repository, so that only the words are kept.
+// Swept implements jobs.Sites. It keeps only the error's text, so that a "not found" for something inside a repository is
+// not taken to mean that the repository is missing.
 func (s *sites) Swept(name string, err error) {
 	if err != nil {
 		err = errors.New(err.Error())
@@ -226,7 +224,7 @@ func (s *sites) Swept(name string, err error) {
 	s.asked[name] = err
 }
 
-// reached is what pages show of the allow-list.
+// reached returns the served repositories for the pages, each with the result of its last sweep.
 func (s *sites) reached() []httpd.Listed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -247,8 +245,8 @@ func (s *sites) reached() []httpd.Listed {
 	return out
 }
 
-// serves tells whether the allow-list names a repository now, or did by a name
-// the forge still leads on from, or has a pattern that matches it.
+// serves reports whether the allow-list names a repository, by its present or an earlier name, or has a pattern that
+// matches it.
 func (s *sites) serves(repo engine.Repo) bool {
 	_, named := s.listedAs(repo)
 	return named || s.config.OnlyMatches(repo)
@@ -265,8 +263,8 @@ func (s *sites) stillServed(ctx context.Context, stored []store.Repo) ([]store.R
 	return slices.DeleteFunc(slices.Clone(stored), unserved), nil
 }
 
-// listedAs is a repository by the name that the configuration has for it. One that
-// it does not name gets none, so that it matches no credentials.
+// listedAs returns a repository under the name that the settings have for it. If they do not name it, the result has no
+// name, so that it matches no credentials.
 func (s *sites) listedAs(repo engine.Repo) (listed engine.Repo, served bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

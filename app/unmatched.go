@@ -40,7 +40,8 @@ type envsAt struct {
 	envs []selectors.Env
 }
 
-// Unmatched leaves out what it cannot judge. With an error, it returns what it could.
+// Unmatched returns the settings that select nothing, and leaves out those that it cannot judge. With an error, the list
+// is partial.
 func (c *settingsCheck) Unmatched(ctx context.Context) ([]selectors.Finding, error) {
 	c.turn.Lock()
 	defer c.turn.Unlock()
@@ -94,7 +95,8 @@ func (c *settingsCheck) addNamed(known *selectors.Known, entries []selectors.Ent
 	}
 }
 
-// envsOf checks the default branch out only for its roots.
+// envsOf returns the environments that a repository's default branch declares. It checks the branch out only if withRoots
+// is set.
 func (c *settingsCheck) envsOf(ctx context.Context, repo store.Repo, withRoots bool) ([]selectors.Env, error) {
 	ctx = context.WithoutCancel(ctx) // jobs share the clone
 	site, err := c.read(ctx, repo.Key())

@@ -17,7 +17,8 @@ func (s *Server) removeLeftovers(ctx context.Context) {
 	}
 }
 
-// keepUp does the work on this machine, at once and then as often as the sweep. Only one replica runs the sweep itself.
+// keepUp recovers interrupted group applies, removes leftover files and maintains the clones, as often as the sweep runs.
+// Every replica does this for its own machine, while only one runs the sweep.
 func (s *Server) keepUp(ctx context.Context) {
 	for {
 		current := s.current.Load()

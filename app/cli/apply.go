@@ -60,8 +60,8 @@ func (o ApplyOptions) check() error {
 	return nil
 }
 
-// apply applies one commit: the one named, HEAD, or the newest green one. found is told
-// which, nil for nobody.
+// apply applies one commit: the one that the options name, HEAD, or the newest green one. found may be nil, and is called
+// with that commit.
 func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found func(commit string) error) error {
 	if err := o.check(); err != nil {
 		return err
@@ -143,8 +143,8 @@ func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in
 	return h.finishApply(ctx, c, st, o, where, a, err, notIsolated)
 }
 
-// commitBefore resolves --base, "" for none: a push that made the branch says 40
-// zeros.
+// commitBefore resolves --base to a commit. It returns "" if the flag is empty or all zeros, as it is for the push that
+// created a branch.
 func (c *checkout) commitBefore(ctx context.Context, base string) (string, error) {
 	if !someCommit(base) {
 		return "", nil
@@ -156,7 +156,7 @@ func (c *checkout) commitBefore(ctx context.Context, base string) (string, error
 	return sha, nil
 }
 
-// someCommit tells a revision from none: forges write a missing commit as zeros.
+// someCommit reports whether rev names a commit. Forges write a missing commit as zeros.
 func someCommit(rev string) bool {
 	for _, c := range rev {
 		if c != '0' {
@@ -166,9 +166,8 @@ func someCommit(rev string) bool {
 	return false
 }
 
-// applyUntilSettled applies, and applies once more at once where the stage says
-// that a fresh plan is due: a member was held until what it reads was applied.
-// The stage bounds how often.
+// applyUntilSettled applies, and applies again at once whenever the stage says that a fresh plan is due, because a root
+// had to wait for an output. The stage limits the repeats.
 func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput) (*applying.Apply, error) {
 	var before []string // components applied by earlier passes
 	for {
@@ -198,8 +197,8 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Sta
 	}
 }
 
-// resumed has the report name what was applied before this plan was made: by an
-// earlier run, or by this one.
+// resumed lists in the report the components that were applied before its plan was made, by an earlier run or by this
+// one. It returns that list.
 func resumed(r *report.Report, before []string) []string {
 	if r.Resumed != nil {
 		for _, component := range r.Resumed.Applied {
@@ -214,7 +213,7 @@ func resumed(r *report.Report, before []string) []string {
 	return before
 }
 
-// appliedBy adds the components of which an apply applied a member.
+// appliedBy appends to before the components in which an apply has applied a root.
 func appliedBy(a *applying.Apply, before []string) []string {
 	passes := a.Passes()
 	for _, member := range a.State.Order {

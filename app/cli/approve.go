@@ -36,7 +36,7 @@ type ActOptions struct {
 	Note     string `aliases:"reason" placeholder:"TEXT" help:"Text to store in the ledger. A hotfix needs one; --reason is the same flag."`
 }
 
-// act is the part of a gate's line both acts share.
+// act returns the fields that an approval and a revocation have in common, such as the gate and who acts.
 func (proc process) act(o ActOptions, env, forge string) (gate.Act, error) {
 	if o.Op == "" || o.Gate == "" {
 		return gate.Act{}, errors.New("name the op and the gate, such as pr-12 pr-apply; the note of the plan has both")
@@ -69,10 +69,9 @@ func (proc process) account(j job, flag string) (string, error) {
 	return flag, nil
 }
 
-// person is who acts when nobody says. A forge's login becomes the principal that
-// reviews and approver lists name. Rather than write "unknown" we refuse: an
-// approval of nobody would open a gate, and it could not be told later whose it
-// was. Git's user is not taken: anybody can set it to any name.
+// person returns the account that acts if no flag names one: the CI job's actor, or else the user's login. Without either
+// it fails, because nobody could tell later whose approval opened the gate. Git's user.name is not used, because anybody
+// can set it to any name.
 func (proc process) person(j job) (string, error) {
 	if j.actor != "" {
 		return j.repo.Instance.Principal(j.actor), nil
@@ -273,7 +272,7 @@ func (term printer) sayCount(ctx context.Context, in approving.HandApproval, don
 	}
 }
 
-// pushed says when a write stayed here.
+// pushed tells the user if a write to the ledger did not reach a remote.
 func (h *Host) pushed(w ledger.Written, c *checkout) {
 	switch {
 	case w.Warning != "":
@@ -283,8 +282,8 @@ func (h *Host) pushed(w ledger.Written, c *checkout) {
 	}
 }
 
-// shown reads what a report directory shows of a plan; nothing when there is no
-// such directory.
+// shown reads a plan from a report directory, with what the approver was shown beside it. It returns nothing if there is
+// no such directory.
 func (proc process) shown(dir string) (*changeset.Document, guards.Shown, error) {
 	var shown guards.Shown
 	text, err := os.ReadFile(filepath.Join(proc.path(dir), changeSet))

@@ -51,7 +51,7 @@ func (term printer) sayHighlights(indent string, o note.Offer) {
 	}
 }
 
-// offerAt returns the offer of a line of an apply. There is none without its plan.
+// offerAt joins an approve line with the plan at its gate. known is false if asked lacks that plan.
 func offerAt(asked []note.Asked, line report.Line) (_ note.Offer, known bool) {
 	i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == line.Gate })
 	if i < 0 {

@@ -235,8 +235,7 @@ func (c *checkout) trustedBranch(ctx context.Context) string {
 	return ""
 }
 
-// member finds the workspace member the working directory is in, and holds a
-// --member against it.
+// member returns the workspace member that the working directory is in, and refuses a --member that names another.
 func (c *checkout) member(d *project.Declaration, flag string) (string, error) {
 	owner := ""
 	if d != nil {

@@ -120,7 +120,8 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*cijob.Poller, err
 	return p, nil
 }
 
-// servedTarget resumes the environment that was polled, where the default would start a new one.
+// servedTarget returns the environment and branch to poll. With --rerun-failed and no --env, it prefers the environment
+// that the state directory has to the default one.
 func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) (target, error) {
 	where, err := h.target(ctx, c, o.CommonOptions, "HEAD")
 	if err != nil || !o.RerunFailed || o.Env != "" || where.env != defaultEnv {

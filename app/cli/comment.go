@@ -32,7 +32,7 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 	}))
 }
 
-// readComments calls start if an apply is due afterwards.
+// readComments records and answers the commands in comments, and then calls start if an apply is due.
 func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*checkout, target, record.Mark) error) error {
 	o.Forge = h.process().jobForge(o.Forge)
 	if o.Forge == "" {

@@ -79,7 +79,8 @@ func (p *stepPrinter) open(phase runctl.Phase, name string) runctl.StepLog {
 	return &printedStep{printer: p, name: name, shown: p.showPlans && phase == runctl.Plan}
 }
 
-// awaitReport returns at once if no step has started, because there is nothing to report.
+// awaitReport waits for the running steps, and then gives the command time to report. It returns at once if no step has
+// started.
 func (p *stepPrinter) awaitReport() {
 	for p.running.Load() > 0 {
 		time.Sleep(100 * time.Millisecond)

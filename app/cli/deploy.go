@@ -23,7 +23,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// DeployOptions are those of what deploys components without a pull request.
+// DeployOptions are the options of the commands that deploy components without a pull request.
 type DeployOptions struct {
 	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
 	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
@@ -35,7 +35,7 @@ type DeployOptions struct {
 	Run RunOptions `embed:""`
 }
 
-// deployment is a deployment in a checkout, with what is removed when it is over.
+// deployment is a deploying.Deployment in a checkout. Call remove when it is over.
 type deployment struct {
 	*deploying.Deployment
 
@@ -45,8 +45,8 @@ type deployment struct {
 	remove   func()
 }
 
-// openDeployment opens the checkout at a commit. The gates are those that the base
-// branch declares. what is deployed is reported as that.
+// openDeployment prepares the deployment of a commit, under the gates that the base branch declares. what identifies the
+// run in the reports that are sent to a server.
 func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, what reports.Run) (*deployment, error) {
 	c, err := h.openWith(ctx, o.Forge)
 	if err != nil {
@@ -137,7 +137,7 @@ type deployResult struct {
 	Fallbacks        []report.Fallback                  `json:"fallbacks,omitempty"`
 }
 
-// waitingAt is a gate that is shut, with the line that opens it.
+// waitingAt is a closed gate, with the command that approves it.
 type waitingAt struct {
 	guards.GateAnswer
 
@@ -202,8 +202,8 @@ func (h *Host) finishDeploy(e ended) error {
 
 const sameCommand = "run the same command again"
 
-// toGoOn is the next step of a run in which something failed. gates are those that an
-// approval opens and that wait besides; the lines for them are said before.
+// toGoOn returns the advice for resuming a run in which something failed. gates also wait for an approval, and their
+// approve commands have been printed already.
 func toGoOn(gates []string, again string) string {
 	if len(gates) == 0 {
 		return "to resume, fix the failure and " + again
@@ -211,7 +211,7 @@ func toGoOn(gates []string, again string) string {
 	return "to resume, fix the failure, get " + strings.Join(gates, ", ") + " approved with the line shown, and " + again
 }
 
-// approvable are the gates among those that wait that an approval opens.
+// approvable returns the names of the waiting gates that an approval can open.
 func approvable(waiting []waitingAt) []string {
 	var gates []string
 	for _, w := range waiting {
@@ -222,8 +222,7 @@ func approvable(waiting []waitingAt) []string {
 	return gates
 }
 
-// refusedIsFailed keeps exit code 3 to a gate that waits: what can't be run at all has
-// failed.
+// refusedIsFailed gives a refusal the exit code of a failure, so that code 3 only ever means a waiting gate.
 func refusedIsFailed(err error) error {
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}
@@ -241,8 +240,7 @@ func (term printer) compact(v any) error {
 	return nil
 }
 
-// gatesOf are the gates that keep something from running: that of the set or the wave,
-// then the components' own.
+// gatesOf returns the closed gates of a rollout: first those of the whole run or its wave, then those of components.
 func gatesOf(e ended) []waitingAt {
 	waiting := slices.Clone(e.waits)
 	at := func(g *guards.GateAnswer, from string) {
@@ -263,9 +261,8 @@ func gatesOf(e ended) []waitingAt {
 	return waiting
 }
 
-// approveLine opens a gate of a deployment, whole but for who approves: on a command line
-// nobody else says so. from is the directory that holds what is approved, "" where the
-// digest binds all of it.
+// approveLine returns the command that approves a deployment's gate, or "" if no approval can open it. from is the
+// directory with the plans to approve, or "" if the digest alone is enough.
 func approveLine(g guards.GateAnswer, from string) string {
 	if g.Shut {
 		return ""
@@ -273,14 +270,14 @@ func approveLine(g guards.GateAnswer, from string) string {
 	return guards.Offer(g, from).Command()
 }
 
-// changeLine opens a gate of a green commit, with the plans that a directory holds.
+// changeLine completes the approve line of a green commit's gate with the directory of its plans, and whether to sign.
 func changeLine(line report.Line, from, signFlags string) report.Line {
 	line.From, line.Sign = from, signFlags != ""
 	return line
 }
 
-// keepWaiting leaves the plans of a wave or round that waits where whoever approves
-// finds them, for a look and for --from.
+// keepWaiting writes the plans of a waiting wave or round to dir, where an approver can read them and pass them to
+// --from.
 func (proc process) keepWaiting(dir string, doc *changeset.Document, what guards.Shown) error {
 	shown, err := json.MarshalIndent(what, "", "  ")
 	if err != nil {
@@ -298,8 +295,8 @@ func (proc process) keepWaiting(dir string, doc *changeset.Document, what guards
 	return nil
 }
 
-// documented tells that the gates of an op bind plans that a report directory holds.
-// Any other gate's digest binds all there is.
+// documented reports whether a gate approves plans that are written to a report directory. For any other gate, the digest
+// alone is enough.
 func documented(op, gate string) bool {
 	return project.OfChange(op) || op == deploying.FanOutOp && applygates.KindOf(gate, "") == applygates.Wave
 }

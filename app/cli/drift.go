@@ -182,7 +182,8 @@ func (term printer) printCorrection(a *applying.Apply) {
 	}
 }
 
-// onlyDrifted stands for the root in a command. It is the name, if only one has drifted.
+// onlyDrifted returns the root to name in a suggested command: the only one that has drifted, or else the placeholder
+// ROOT.
 func onlyDrifted(members []drift.Member) string {
 	drifted := slices.DeleteFunc(slices.Clone(members), func(m drift.Member) bool { return m.Status != drift.Drifted })
 	if len(drifted) != 1 {

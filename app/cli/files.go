@@ -29,7 +29,7 @@ const (
 	shownFile   = "sources.json"
 )
 
-// outcome is a finished stage on its way to files, forge and person.
+// outcome is the result of a stage, from which the report files, the note and the terminal output are made.
 type outcome struct {
 	report   report.Report
 	document []byte

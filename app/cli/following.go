@@ -25,8 +25,8 @@ type FollowOptions struct {
 	ReportURL    string `name:"report-url" placeholder:"URL" help:"Post progress to this URL, such as /api/v1/reports of a chant server, with the token in CHANT_REPORT_TOKEN. A failed post is a warning."`
 }
 
-// following tells the events of an apply or a deployment. It keeps nothing: a command line that
-// dies is run again, and a fresh plan then decides.
+// following prints the events of an apply or a deployment, and posts them to --report-url. It stores nothing, because a
+// command that dies is run again with a fresh plan.
 type following struct {
 	host   *Host
 	asJSON bool
@@ -36,7 +36,7 @@ type following struct {
 	table  *liveTable // nil where standard error is no terminal
 }
 
-// Save implements applying.Journal: it tells what happened since.
+// Save implements applying.Journal. It prints and posts the events since the last call.
 func (f *following) Save(_ context.Context, a *applying.Apply) error {
 	passes := a.Passes()
 	if len(passes) == 0 {
@@ -65,7 +65,7 @@ func (f *following) deployed(e run.Event) {
 	f.add(e)
 }
 
-// add reports all so far where something settled.
+// add appends events to the run's body, and posts the whole body if one of them says that something has finished.
 func (f *following) add(news ...run.Event) {
 	f.body.Events = append(f.body.Events, news...)
 	if f.posts != nil && slices.ContainsFunc(news, settles) {
@@ -128,8 +128,8 @@ func (f *following) wait() {
 	}
 }
 
-// followApply has an apply go on from its resume record, keep there how far it comes, and
-// be followed, until that is closed. of is what the record is of.
+// followApply makes an apply resume from its resume record, store its progress there, and print its events. of says which
+// command the record belongs to. The caller must close the result.
 func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyInput, o FollowOptions, r ResumeOptions, of string) (*following, error) {
 	kept, err := h.keepRecord(ctx, r, of)
 	if err != nil {
@@ -149,7 +149,7 @@ func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyI
 	return f, nil
 }
 
-// follow starts to follow what applies, until that is ended.
+// follow returns a following for a new run. The caller must end it, so that the last report is posted.
 func (h *Host) follow(ctx context.Context, o FollowOptions, b reports.Run) *following {
 	b.ID = uuid.NewString()
 	f := &following{host: h, asJSON: o.ProgressJSON, body: reports.Body{Schema: 1, Run: b, Events: []run.Event{}}}
@@ -170,7 +170,8 @@ func (term printer) onlyWarnings(line string) {
 // postTime is how long one post may take, and with it the end of a command.
 const postTime = 5 * time.Second
 
-// posts sends what is due last, so that no apply waits for a server.
+// posts sends reports to a server in the background, so that no apply waits for it. A newer report replaces one that is
+// not sent yet.
 type posts struct {
 	host *Host
 	url  string
@@ -179,7 +180,7 @@ type posts struct {
 	done chan struct{}
 }
 
-// put is called by one goroutine at a time.
+// put queues a report in place of any unsent one. Only one goroutine may call it at a time.
 func (p *posts) put(b reports.Body) {
 	b.Events = slices.Clone(b.Events)
 	select {

@@ -57,8 +57,8 @@ func (proc process) job(kind string) (job, error) {
 	return proc.actionsJob(engine.GitHub)
 }
 
-// ofForgejo tells the address of an API by its path, which GitHub has on no server. Asked
-// as GitHub's it knows of no pull request that made a merge, and that would be recorded.
+// ofForgejo reports whether an API's URL ends in /api/v1, as Forgejo's does and GitHub's never does. Taken for GitHub, it
+// would name no pull request for a merge, and the merge would be recorded without one.
 func ofForgejo(api string) bool {
 	return strings.HasSuffix(strings.TrimSuffix(api, "/"), "/api/v1")
 }
@@ -128,9 +128,8 @@ func (proc process) gitlabJob() (job, error) {
 	return j, nil
 }
 
-// address reads a web address from a variable. Where it is not set the server is
-// the API's, unless that has a name of its own, so that nobody is named as on
-// another one.
+// address returns the forge's web URL from a variable. If that is unset, it returns the API's URL, so that accounts are
+// not attributed to another server, or usual if the API is unknown or api.github.com.
 func (proc process) address(name, api, usual string) (*url.URL, error) {
 	text := proc.env(name)
 	if text == "" {

@@ -48,8 +48,8 @@ type waitingGates struct {
 	Malformed int           `json:"malformed"` // lines of the ledger that were skipped
 }
 
-// notLooked says what is not listed: the ledger holds no line of a pull request
-// before it is approved or merged.
+// notLooked is printed with the list of gates, because the ledger has no record of a pull request before it is approved
+// or merged.
 const notLooked = "open pull requests are not listed; see their notes for the plan and the approve command"
 
 // Gates lists every gate that waits, by reading every gate file of the ledger.
@@ -177,7 +177,8 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 	return err == nil && project.DriftOf(r.Gate) <= len(corrections)
 }
 
-// passedByRoot reports whether an apply by root has since asked under a newer commit, or applied a gate's root.
+// passedByRoot reports whether a waiting gate is out of date in an environment that applies by root: a later apply has
+// run under another commit, or has applied the gate's root.
 func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Holds, r gate.Record) bool {
 	if holds.Commit == "" || project.DriftOf(r.Gate) > 0 {
 		return false
@@ -195,8 +196,8 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 	})
 }
 
-// approveLineOf opens a gate that waits. The op of a pull request or a green commit
-// says all there is to say; that of a deployment is the same in every env and member.
+// approveLineOf returns the approve line of a waiting gate, with the directory of its plans. It omits the environment for
+// a pull request or a green commit, whose op and gate are enough to find it.
 func (proc process) approveLineOf(line report.Line) report.Line {
 	line.From = proc.planDir(line.Digest)
 	if project.OfChange(line.Op) {
@@ -210,8 +211,8 @@ func (proc process) approveLineOf(line report.Line) report.Line {
 	return line
 }
 
-// planDir is the directory in which a run left the plans of a digest, "" where none of
-// the usual ones has them: what a gate binds does not tell whether it is of plans.
+// planDir returns the usual report directory that has the plans with a digest, or "". It has to search, because a digest
+// does not show whether it is one of plans.
 func (proc process) planDir(d digest.Digest) string {
 	for _, dir := range []string{pullDir, fanOutDir, releaseDir} {
 		plans := os.DirFS(proc.path(dir))
@@ -234,8 +235,8 @@ func (proc process) planDir(d digest.Digest) string {
 	return ""
 }
 
-// AcceptLedger takes the ledger as the remote has it now, after an operator
-// looked at why it was refused.
+// AcceptLedger makes the checkout trust the ledger as the remote has it now, after an operator has checked why it was
+// refused.
 func AcceptLedger(ctx context.Context, h *Host) error {
 	c, err := h.open(ctx, "")
 	if err != nil {

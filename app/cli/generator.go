@@ -32,7 +32,7 @@ func (w *generatedFiles) runGenerator(ctx context.Context, g project.GeneratedFi
 	if err := errors.Join(copyWorkspace(w.dir, top), os.Chtimes(file, untouched, untouched)); err != nil {
 		return "", err
 	}
-	// env looks the program up on the new PATH.
+	// The command runs through /usr/bin/env, so that its program is looked up on the new PATH.
 	search := "PATH=" + filepath.Join(dir, "node_modules", ".bin") + ":" + w.host.process().env("PATH")
 	result, err := exec.Run(ctx, exec.Cmd{Args: slices.Concat([]string{"/usr/bin/env", search, "PWD=" + dir}, args), Dir: dir, Env: w.host.Environ})
 	if err == nil {

@@ -300,8 +300,7 @@ func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error)
 	return "", branchUnknown(out.Branch)
 }
 
-// newestGreen is the newest commit of a line with a counting green
-// tag, nil when there is none.
+// newestGreen returns the newest of some commits that has a valid green tag, or nil.
 func (c *checkout) newestGreen(ctx context.Context, line []git.Commit) (*lastGreenAt, error) {
 	sha, err := repository.LastGreen(ctx, c.site, line)
 	if err != nil || sha == "" {

@@ -37,7 +37,7 @@ const (
 	Refused = 3 // refused, or waiting for somebody
 )
 
-// ExitError ends a command with a code. Without Err everything was said already.
+// ExitError ends a command with a code. Err is nil if the reason has been printed already.
 type ExitError struct {
 	Code int
 	Err  error
@@ -89,8 +89,8 @@ func (h *Host) Report(err error) {
 	}
 	text := note.Plain(err.Error())
 	if invalid, ok := errors.AsType[*config.Invalid](err); ok {
-		// It names keys such as privateKey and holds no value; what hides
-		// secrets by the name before them would hide what is wrong.
+		// This error quotes no values, but names keys such as privateKey. note.Plain would take the text after such a key
+		// for a secret, and hide it.
 		text = note.Visible(invalid.Error())
 	}
 	_, _ = fmt.Fprintln(h.Stderr, "chant: "+text)

@@ -24,9 +24,8 @@ func JobRecord(ctx context.Context, h *Host, o RecordOptions) error {
 	return h.process().withRulesetHint(Record(ctx, h, o))
 }
 
-// JobApply applies in a CI job: the commit GREEN_SHA names, else the newest
-// green one. The job of a wave hands it on first of all, so that one that fails or
-// waits does too.
+// JobApply applies in a CI job: the commit that GREEN_SHA names, or else the newest green one. A wave's job passes that
+// commit on to the next job before it applies, so that it does so even if it then fails or waits.
 func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 	o.Forge = h.process().jobForge(o.Forge)
 	o.ResumeOptions = o.inJob(h)

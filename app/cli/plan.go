@@ -81,9 +81,8 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	return h.finishPlan(ctx, c, o, plannedPull{plan: p, trust: trust, target: where, baseTip: baseTip, notIsolated: runs.notIsolated()})
 }
 
-// openToPlan opens the checkout and, where the environment allows, the forge. A
-// plan stands without a forge, so a failure there is a warning. pull gives the pull
-// request, and where it is not known why.
+// openToPlan opens the checkout and, if possible, the forge. A plan needs no forge, so a failure there is only a warning.
+// pull returns the pull request, or why it could not be read.
 func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull func() (engine.Change, error), err error) {
 	without := func(err error) func() (engine.Change, error) {
 		return func() (engine.Change, error) { return engine.Change{}, err }

@@ -2,7 +2,7 @@ package cli
 
 import "strings"
 
-// plainSettings give no access, and many shells have them.
+// plainSettings returns the patterns of provider variables that are not credentials, and that many shells have set.
 func plainSettings() []string {
 	return []string{
 		"*_REGION", "*_ZONE", "*_PROJECT", "AWS_ENDPOINT_URL*", "AWS_CA_BUNDLE", "AWS_EC2_METADATA_DISABLED", "AWS_PAGER",

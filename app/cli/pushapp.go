@@ -20,7 +20,8 @@ type pushApp struct {
 	repo engine.Repo
 }
 
-// pushToken returns nil if no app is configured. Git calls the result for one push at a time.
+// pushToken returns a function that gets a token of the pushApp, or nil if no app is configured. Git calls it for one
+// push at a time.
 func (h *Host) pushToken(j job) func(context.Context) (string, error) {
 	if h.process().env("CHANT_PUSH_APP_ID") == "" && h.process().env("CHANT_PUSH_APP_KEY") == "" {
 		return nil

@@ -44,7 +44,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	}
 	since, err := c.commitBefore(ctx, o.Base)
 	if errors.Is(err, git.ErrUnknownRevision) {
-		// The branch was pushed over: what it was is gone, and starts nothing.
+		// A force push has removed the base commit, so record without a base.
 		h.out().warnf("--base: %v", err)
 	} else if err != nil {
 		return err

@@ -114,8 +114,8 @@ func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (re
 	return r, nil
 }
 
-// runOrigin is where this run is made; of a forge that readers of the ledger have no
-// word for it is left out.
+// runOrigin returns where a release is made, for its record. It is empty on Forgejo, for which the record's format has no
+// value.
 func (h *Host) runOrigin(j job) record.ReleaseOrigin {
 	switch {
 	case j.repo.Name == "":

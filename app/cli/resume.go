@@ -31,7 +31,7 @@ const resumeKey = "CHANT_RESUME_KEY"
 // artifact.
 const jobRecord = ".chant/pr-resume/pr-apply.json"
 
-// inJob gives a job that has a key the place of its record.
+// inJob sets the default path of a CI job's resume record, if the job has a key to seal it with.
 func (o ResumeOptions) inJob(h *Host) ResumeOptions {
 	if o.Resume == "" && (o.ResumeKey != "" || h.process().env(resumeKey) != "") {
 		o.Resume = jobRecord
@@ -55,7 +55,7 @@ func (o ResumeOptions) ofPromote(h *Host, c *checkout, output string) (ResumeOpt
 	return o, err
 }
 
-// What sealed resume records are told from other sealed files by.
+// These labels tell the sealed resume records of each command from other sealed files.
 const (
 	applyRecord   = "resume record of pr-apply"
 	promoteRecord = "resume record of promote"
@@ -70,9 +70,8 @@ type keptRecord struct {
 	record *resume.Record // as read, nil for none
 }
 
-// keepRecord reads the record that is there. One that can't be read counts as none
-// and is warned of; that its file can't be reached is an error, since how far this
-// apply comes could not be written either.
+// keepRecord reads the resume record, if there is one. An invalid record is ignored with a warning. A file that cannot be
+// accessed is an error, because this apply could not store its progress either.
 func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*keptRecord, error) {
 	file, err := h.process().recordFile(ctx, o.Resume, cmp.Or(o.ResumeKey, "env:"+resumeKey), of)
 	if err != nil {

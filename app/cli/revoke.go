@@ -35,7 +35,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	if err != nil {
 		return err
 	}
-	// A command line acts now, whatever it acted on before at this address.
+	// Drop the job's default URL, so that this is not taken for a repeat of an earlier revocation at that URL.
 	act.URL = o.URL
 	ops, err := approving.OpsToRevoke(ctx, c.site, d, member, act)
 	if err != nil {

@@ -46,8 +46,8 @@ func (proc process) keepPass(output string, a *applying.Apply) error {
 	return nil
 }
 
-// passes prints which rounds and waves an apply came to, and what opens the one that
-// waits, unless nothing does, which the report's message says.
+// passes prints the rounds and waves that an apply has reached. For one that waits, it prints the approve command, unless
+// no approval can open its gate.
 func (term printer) passes(r report.Report, dir string, ask note.Ask, asked []note.Asked) {
 	for _, round := range r.Rounds {
 		term.sayf("%s, %s:", round.Name(), round.Status)

@@ -49,8 +49,7 @@ type RunOptions struct {
 	planCredentials string // the poller's file, which replaces the process's variables in every plan
 }
 
-// check refuses what nothing can be planned with, before a planner says so in its
-// own words.
+// check refuses invalid options, before Terraform fails on them with a less helpful message.
 func (o RunOptions) check(h *Host) error {
 	switch o.Isolation {
 	case "", exec.WallAuto, exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone:
@@ -83,9 +82,9 @@ func (proc process) isDirectory(flag, dir string) error {
 	return nil
 }
 
-// stage makes the use cases of one command. Plans and applies work on files
-// exported from the commit, never on the checkout itself: what is planned is
-// what was committed, and what the code leaves behind stays out of the way.
+// stage returns the Stage, with its drivers, for one command. Plans and applies work on files exported from the commit,
+// never on the checkout itself: what is planned is what was committed, and what the code leaves behind stays out of the
+// way.
 func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv string) (*stage.Stage, *drivers, error) {
 	if err := checkPassEnv(o.PassEnv); err != nil {
 		return nil, nil, err
@@ -158,7 +157,8 @@ func (h *Host) newStage() *stage.Stage {
 	return &stage.Stage{Kinds: append(builtin.Kinds(), h.kinds...), Credentials: stage.OneSet(nil), Version: h.Version, Now: h.Now, NewID: uuid.NewString}
 }
 
-// sandbox never chooses a weaker one for a CI job, which holds the forge token like any other run.
+// sandbox returns the sandbox that --isolation asks for. A CI job gets no weaker one, because it holds the forge's token
+// like any other run.
 func sandbox(ctx context.Context, want string) (exec.Wall, error) {
 	wall, err := exec.DetectWall(ctx, want)
 	if err != nil {
@@ -203,8 +203,8 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 	}
 }
 
-// cacheDir keeps downloaded providers, apart for what plans and what applies: the
-// code of a plan was approved by nobody.
+// cacheDir returns the directory for downloaded providers. Plans and applies have separate ones, because nobody has
+// approved the code of a plan.
 func (d *drivers) cacheDir(env string, kind stage.CredentialKind) string {
 	return filepath.Join(d.state, "providers", url.PathEscape(env)+"-"+string(kind))
 }

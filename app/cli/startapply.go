@@ -60,7 +60,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	if change.State != engine.Merged { // there, a bare command starts nothing
 		text = strings.Replace(text, "chant apply", "chant apply "+where.env+" ROOT", 1)
 	}
-	// The comment starts this job again, which must not repeat it.
+	// Posting the comment starts this job again. The marker keeps that job from posting it a second time.
 	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.News)
 	return true, publish.Postponed(ctx, c.site, number, marker, text)
 }

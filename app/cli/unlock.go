@@ -16,8 +16,8 @@ type UnlockOptions struct {
 	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger."`
 }
 
-// Unlock takes the mark of an apply away whose machine is gone for good. It waits
-// for the lease that the machine may have left.
+// Unlock removes the ledger's mark of an interrupted group apply whose machine is gone for good. It waits for any lease
+// that the machine has left.
 func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	c, err := h.open(ctx, "")
 	if err != nil {

@@ -12,10 +12,8 @@ import (
 // lookAgain is how often a lease that somebody holds is read.
 const lookAgain = 10 * time.Second
 
-// whenFree does what takes a lease, and waits for one whose holder gives no sign of
-// life. A run that was killed leaves its lease behind, and a command that has just
-// started can't know how long ago. Whoever lives renews it before it is taken for
-// dead, which ends the wait.
+// whenFree calls do, which takes a lease, and waits while that lease has a holder that may be dead. A killed run leaves
+// its lease behind, and a new command cannot know how long ago. A live holder renews the lease, which ends the wait.
 func (h *Host) whenFree(ctx context.Context, do func() error) error {
 	var first *lease.Held
 	for {

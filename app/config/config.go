@@ -198,8 +198,8 @@ func (c *Config) databasePath() string {
 	return filepath.Join(c.StateDir, "chant.db")
 }
 
-// Allows tells whether a repository is served here, by its present name.
-// Whoever knows it under an earlier name by its ID asks with that name too.
+// Allows reports whether the settings name a repository or have a pattern that matches it. It goes only by the name in r,
+// so a caller that knows an earlier name must ask with that too.
 func (c *Config) Allows(r engine.Repo) bool {
 	return c.Names(r) || c.OnlyMatches(r)
 }
@@ -233,7 +233,7 @@ func foldRepo(qualified string) string { return strings.ToLower(qualified) }
 // Duration is a time.Duration written like "5m" or "720h".
 type Duration time.Duration
 
-// Std is the standard library's kind.
+// Std converts the duration to a time.Duration.
 func (d Duration) Std() time.Duration { return time.Duration(d) }
 
 // String is "5m" and not "5m0s", as people write it.

@@ -65,7 +65,8 @@ func (s CredentialsSet) validateRoles(v *validator, key string) {
 	field("vaultRole", s.VaultRole, false, vaultRolePattern, "ROLE or MOUNT/ROLE")
 }
 
-// sharesRole leaves out googleProvider, whose permissions can depend on the token's phase.
+// sharesRole reports whether two sets log in with the same cloud role. It ignores googleProvider, whose permissions can
+// depend on whether the token is for a plan or an apply.
 func (s CredentialsSet) sharesRole(other CredentialsSet) bool {
 	same := func(a, b string) bool { return a != "" && a == b }
 	return same(s.AWSRole, other.AWSRole) || same(s.GoogleServiceAccount, other.GoogleServiceAccount) || same(s.AzureClient, other.AzureClient) || same(s.VaultRole, other.VaultRole)

@@ -32,8 +32,8 @@ func ProgramVariables() []string {
 // that is called chant. Nobody wrote those by mistake.
 var serviceVariable = regexp.MustCompile(`^CHANT_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\w+)?)$`)
 
-// strangers refuses a CHANT_ variable nobody reads, as an unknown key of the file
-// is refused: it is a setting that somebody believes to be in force.
+// strangers refuses the CHANT_ variables that chant does not read, like unknown keys in the file, because the operator
+// probably believes that they have an effect.
 func (c *Config) strangers(env map[string]string) []error {
 	known := knownVariables()
 	c.secrets(func(_ string, s *Secret) {
@@ -62,9 +62,8 @@ func knownVariables() []string {
 // slip is how many letters off a variable may be to be taken for a mistyped one.
 const slip = 2
 
-// Mistyped refuses variables that are nearly ones we read. It is for commands
-// without a configuration, beside which a variable of any other name may be a
-// secret that the server's refers to.
+// Mistyped refuses the CHANT_ variables whose names are close to one that chant reads. Commands without a configuration
+// use it, because they cannot tell which other variables the server's configuration refers to as secrets.
 func Mistyped(environ []string) error {
 	known := knownVariables()
 	var errs []error
@@ -77,8 +76,7 @@ func Mistyped(environ []string) error {
 	return errors.Join(sorted(errs)...)
 }
 
-// meant asks after the name that takes the fewest edits to become this one, of
-// equals the first, unless more than half of it would change.
+// meant returns a "did you mean" hint with the closest of names, or "" if more than half of name would have to change.
 func meant(name string, names []string) string {
 	closest := slices.MinFunc(names, func(a, b string) int { return edits(name, a) - edits(name, b) })
 	if edits(name, closest) > len(name)/2 {

@@ -34,7 +34,7 @@ type Connection struct {
 
 	Key      string // of the settings, "github" or "otherForges.gitlab[0]"
 	Instance engine.Instance
-	// First is the one of its kind whose endpoint needs no host.
+	// First marks the first forge of its kind, whose webhook path needs no host.
 	First bool
 }
 
@@ -56,7 +56,7 @@ func (f *Forge) Secrets() [][]byte {
 	return out
 }
 
-// all are the connections, whether or not anything is said of them.
+// all returns every connection, including those that are not configured.
 func (c *Config) all() []Connection {
 	out := []Connection{
 		connection("github", engine.GitHub, &c.GitHub),

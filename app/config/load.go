@@ -111,8 +111,8 @@ func Load(src ServerSource) (*Config, error) {
 	return &c, nil
 }
 
-// toldAlready tells whether a key is among those named before: a secret that
-// cannot be read is not also one of the wrong form.
+// toldAlready reports whether errs has an error about the same setting as err, so that an unreadable secret is not also
+// reported as malformed.
 func toldAlready(errs []error, err error) bool {
 	key, _, _ := strings.Cut(err.Error(), ": ")
 	return slices.ContainsFunc(errs, func(told error) bool { return strings.HasPrefix(told.Error(), key+": ") })
@@ -152,8 +152,8 @@ var (
 	anchor       = regexp.MustCompile(`(?s)unknown anchor '.*' referenced`)
 )
 
-// plain says in our words what the YAML library found in a file, by line and key,
-// without the values that it quotes: one may be a secret.
+// plain rewrites an error of the YAML library to name the line and the key. It drops the quoted values, because one may
+// be a secret.
 func plain(err error, file []byte) error {
 	var te *yaml.TypeError
 	if !errors.As(err, &te) {

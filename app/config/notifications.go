@@ -28,7 +28,7 @@ func (n Notifications) validate(v *validator) {
 	}
 }
 
-// isAddress also accepts a secret that is not set.
+// isAddress reports whether a secret is an HTTP or HTTPS URL, or is not set.
 func isAddress(s Secret) bool {
 	u, err := url.Parse(s.value)
 	return s.IsZero() || err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
-// WithRulesOf returns a copy of the configuration with the rules of a file, and checks it as a start would.
-// If the file has other settings too, it returns only whole, and the caller loads the file as a configuration.
+// WithRulesOf returns a copy of the configuration with the rules of a file, and checks it as a start would. If the file
+// has other settings too, it returns no configuration and sets whole, and the caller loads the file as a configuration.
 func (c *Config) WithRulesOf(path string) (proposed *Config, whole bool, _ error) {
 	text, err := readFile(path)
 	if err != nil {

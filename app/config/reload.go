@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// shape is what tells a file that was cut off from the one before it.
+// shape is a file's size and whether it ends in a line break. A reload compares these to detect a file that was cut off.
 type shape struct {
 	size     int // without the white space around it
 	endsLine bool

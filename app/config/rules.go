@@ -169,7 +169,8 @@ func (v *validator) checkSharing(c *Config) {
 	}
 }
 
-// sameAs leaves out commands, which are told the repository and the environment.
+// sameAs reports whether two sets share a file, a role or their variables. The same command does not count, because it is
+// told the repository and the environment.
 func (s CredentialsSet) sameAs(other CredentialsSet) bool {
 	sameFile := s.File != "" && filepath.Clean(s.File) == filepath.Clean(other.File)
 	return sameFile || s.sharesRole(other) || len(s.Env) > 0 && maps.EqualFunc(s.Env, other.Env, Secret.sameSource)

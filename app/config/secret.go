@@ -74,7 +74,7 @@ func (s *Secret) UnmarshalYAML(node *yaml.Node) error {
 	return s.UnmarshalText([]byte(node.Value))
 }
 
-// mistake is one the YAML library reports together with the others it finds.
+// mistake returns an error that the YAML library reports together with the others that it finds.
 func mistake(node *yaml.Node, text string) error {
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: %s", node.Line, text)}}
 }

@@ -21,8 +21,8 @@ var (
 // minToken is the shortest token taken for the pages.
 const minToken = 16
 
-// mistakes checks every field and what fields mean together. Each mistake starts
-// with its key, and none quotes a secret. Allows answers only after it.
+// mistakes checks each field, and the fields against each other. Each error starts with its key, and none quotes a
+// secret. It must run before Allows is called.
 func (c *Config) mistakes() []error {
 	v := &validator{}
 	v.checkServer(c)

@@ -15,8 +15,8 @@ type wrongKind struct {
 	text string // as the YAML library says it, with the line
 }
 
-// wrongKinds finds the keys of what the YAML library names by line only. A value that
-// comes from elsewhere in the file, by an anchor, is not found.
+// wrongKinds finds the values of the wrong type, with their keys, because the YAML library gives only line numbers. It
+// misses a value that comes from a YAML anchor.
 func wrongKinds(text []byte) []wrongKind {
 	var file yaml.Node
 	if err := yaml.Unmarshal(text, &file); err != nil || len(file.Content) == 0 {

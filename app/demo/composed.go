@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// composed is what a change that reaches readers goes through: a group, a round, a
-// failure and a wave gate.
+// composed returns the script about roots that read each other's outputs. It shows a group, a round, a failure and a wave
+// gate.
 func (p *play) composed() script {
 	return script{
 		opening: "Create and apply a repository of six Terraform roots in five components: app reads net, edge reads net and app, and jobs depends on data",
@@ -22,7 +22,7 @@ func (p *play) composed() script {
 	}
 }
 
-// group is a reader that gets a new value inside the apply that makes it.
+// group shows a root that gets a new output of another root within the same apply.
 func (p *play) group(ctx context.Context) error {
 	pr, err := p.propose("wider", edits{mainOf("net"): {"10.0.0.0/16", "10.1.0.0/16"}})
 	if err != nil {
@@ -42,7 +42,7 @@ func (p *play) group(ctx context.Context) error {
 	return errors.Join(p.check("net", "network", "10.1.0.0/16"), p.check("app", "service", "listens in 10.1.0.0/16"))
 }
 
-// round is a reader that is in no group: edge has two steps.
+// round shows a further approval after an output has changed. The component edge has two steps, so it is in no group.
 func (p *play) round(ctx context.Context) error {
 	pr, err := p.propose("zone", edits{mainOf("net"): {"example.test", "example.org"}})
 	if err != nil {
@@ -67,7 +67,7 @@ func (p *play) round(ctx context.Context) error {
 	return p.check("cert", "certificate", "for *.example.org")
 }
 
-// resumed is a failure that the commit is not to blame for.
+// resumed shows an apply that fails for a reason outside the commit, and is then resumed.
 func (p *play) resumed(ctx context.Context) error {
 	pr, err := p.propose("volume", edits{
 		mainOf("data"): {`"data-1"`, `"data-2"`}, mainOf("jobs"): {"nightly", "hourly"}, mainOf("listener"): {"sends 443", "hands 443 on"},
@@ -109,8 +109,8 @@ func (p *play) resumed(ctx context.Context) error {
 	return errors.Join(err, p.check("data", "database", "kept on data-2"), p.check("jobs", "schedule", "hourly"))
 }
 
-// waveGate is the same reader in an env that is applied wave by wave. It is the env
-// there is, which gets a gate: another one on the branch would plan the same states.
+// waveGate shows an environment that is applied wave by wave. It adds the gate to the existing environment, because a
+// second one on the branch would plan the same states.
 func (p *play) waveGate(ctx context.Context) error {
 	gate, err := p.propose("gate", edits{"chant.workspace.json": {`"applyOnMerge": true,`, `"applyOnMerge": true, "waveGate": "release",`}})
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 // gist matches the heading of a note, and why an approval does not cover a root.
 var gist = regexp.MustCompile(`(?m)^(?:###|-) (chant:.*|\S+ is not covered: .*)$`)
 
-// tells says a step once the note confirms it. A note that is not quoted is shown by its gist.
+// tells waits until the note contains words, and then prints said. It shows the whole note, or else the lines that gist
+// matches.
 func (p *play) tells(ctx context.Context, pr *forgetest.Pull, said, words string) error {
 	text, err := p.awaitOneNote(ctx, pr, words)
 	if err != nil {

@@ -207,7 +207,7 @@ func (p *play) check(root, resource, want string) error {
 	return nil
 }
 
-// edits are texts to replace, a file each, and by what.
+// edits has, for each file, a text and its replacement.
 type edits map[string][2]string
 
 func mainOf(root string) string { return "roots/" + root + "/main.tf" }
@@ -231,7 +231,7 @@ func (p *play) propose(branch string, changes edits) (*forgetest.Pull, error) {
 	return p.Repo.OpenPullRequest(p.Bob, branch, "main", "Change the roots")
 }
 
-// approvedAndMerged goes the way it is meant to go, up to the merge that is green.
+// approvedAndMerged takes a pull request through its plan, approval and merge, until the merge commit is green.
 func (p *play) approvedAndMerged(ctx context.Context, pr *forgetest.Pull) (merge string, err error) {
 	line, err := p.approveLine(ctx, pr, "pr-")
 	if err != nil {

@@ -24,8 +24,8 @@ func (p *play) list(text string) {
 	}
 }
 
-// quote prints a note as text. Of what is folded it names the parts, and shows why
-// something was not planned with what it reads.
+// quote prints a note as text: only the first one, unless Verbose is set. Folded sections show just their titles, except
+// "Planned separately".
 func (p *play) quote(note string) (printed bool) {
 	if p.notes++; p.notes > 1 && !p.Verbose {
 		return false

@@ -42,7 +42,7 @@ func TwoRoots() Example {
 	return Example{Name: "two-roots", Roots: []Root{{Name: "net"}, {Name: "app", Vars: []string{"cidr=10.0.0.0/16"}}}}
 }
 
-// Composed is the example whose changes reach who reads what they move.
+// Composed is the example whose roots read each other's outputs.
 func Composed() Example {
 	return Example{Name: "composed", Volumes: []string{"data-1"}, Roots: []Root{
 		{Name: "net"},
@@ -207,7 +207,7 @@ func (w *World) applyByHand(ctx context.Context, root Root, code string) error {
 	return nil
 }
 
-// Attach does what nobody's code does: it attaches a volume to the machine.
+// Attach simulates attaching a volume to the machine, which no Terraform code of the example does.
 func (w *World) Attach(volume string) error {
 	dir := filepath.Join(w.State, "volumes", volume)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -283,8 +283,8 @@ github:
 	return path, os.WriteFile(path, []byte(text), 0o600)
 }
 
-// Await polls the forge until done says so. The forge is another process's
-// business in real life, so what it shows is all there is to wait for.
+// Await polls the forge until done returns true. A real forge is another process, so polling is the only way to wait for
+// it.
 func Await(ctx context.Context, what string, done func() (bool, error)) error {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()

@@ -15,7 +15,7 @@ import (
 // MaxBody is how many bytes a body may have.
 const MaxBody = 4 << 20
 
-// Body tells all of a run so far.
+// Body has everything that has happened in a run so far.
 type Body struct {
 	Schema int            `json:"schema"` // 1
 	Run    Run            `json:"run"`
@@ -61,7 +61,7 @@ func Parse(r io.Reader) (Body, error) {
 	return b, nil
 }
 
-// Progress grows with what a body tells: bodies of a run may come in any order.
+// Progress returns a number that is higher for a later body of the same run, because bodies may arrive in any order.
 func (b Body) Progress() int64 {
 	n := int64(2 * len(b.Events))
 	if b.Report != nil {
@@ -70,7 +70,7 @@ func (b Body) Progress() int64 {
 	return n
 }
 
-// Status is a word for the run: its report's, else of its last event.
+// Status returns the run's status from its report, or else from its last event.
 func (b Body) Status() string {
 	if b.Report != nil {
 		return string(b.Report.Status)
@@ -81,7 +81,7 @@ func (b Body) Status() string {
 	return string(run.Running)
 }
 
-// word is what a component, or a run, that ended so is called on pages.
+// word returns the name that pages show for the final status of a component or a run.
 func word(s run.EventStatus) string {
 	switch s {
 	case run.OK:
@@ -92,7 +92,7 @@ func word(s run.EventStatus) string {
 	return string(s)
 }
 
-// SoFar is the report of a run, of its events alone while there is none.
+// SoFar returns the run's report. Until there is one, it builds one from the events.
 func (b Body) SoFar() report.Report {
 	if b.Report != nil {
 		return *b.Report

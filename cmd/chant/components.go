@@ -34,7 +34,7 @@ func (c *prPlanCmd) Run(ctx context.Context, h *cli.Host) error {
 	})
 }
 
-// laterApply are the flags of an apply that later versions bring.
+// laterApply has the flags of an apply that chant does not support, and refuses by name.
 type laterApply struct {
 	PR later `hidden:"" name:"pr" instead:"a green commit belongs to every pull request it carries: use --green alone"`
 }

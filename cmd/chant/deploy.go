@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/app/cli"
 )
 
-// laterDeploy are the flags of deploying components that later versions bring.
+// laterDeploy has the flags of a deployment that chant does not support, and refuses by name.
 type laterDeploy struct {
 	SeedOutputs later `hidden:"" instead:"outputs are read from the roots themselves"`
 	DumpOutputs later `hidden:"" instead:"--json prints the outputs"`

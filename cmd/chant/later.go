@@ -6,9 +6,8 @@ import (
 	"github.com/chant-bot/chant/app/cli"
 )
 
-// later is a flag of a feature that a later version brings. It is refused by
-// name, never accepted and ignored: a run that somebody believes to be gated or
-// signed must not go on without. The tag instead says what to do.
+// later is a flag that chant does not support. It is refused rather than ignored, so that a run never lacks a gate or a
+// signature that the user expects. The struct tag "instead" says what to do.
 type later bool
 
 // Decode refuses the flag.

@@ -52,8 +52,7 @@ func execute(ctx context.Context, args []string, host *cli.Host) int {
 		return cli.Failed
 	}
 	if len(args) == 0 {
-		// Somebody who tries the program out; a script that lost its command
-		// still fails.
+		// Show the help to a person who tries the program out. A script that lost its command still fails.
 		_, _ = parser.Parse([]string{"--help"}) // ends by kong.Exit
 		return cli.Misused
 	}
