@@ -51,7 +51,7 @@ func (load awsLoad) measure(ctx context.Context, b *bench) error {
 	return load.compareCold(ctx, b, w, s)
 }
 
-// seconds times a change to a new value.
+// seconds returns a sample that calls measure with a new random value, and gives its duration in seconds.
 func seconds(ctx context.Context, measure func(context.Context, string) (time.Duration, error)) sample {
 	return func() (float64, error) {
 		took, err := measure(ctx, "value-"+rand.Text())
@@ -77,7 +77,8 @@ func (load awsLoad) compare(ctx context.Context, b *bench, w *world, byHand *raw
 	)
 }
 
-// compareCold leaves the download out, which both sides need and which would hide a difference.
+// compareCold compares a first plan, with an empty schema cache, with a plan that uses no cache. It does not time the
+// provider's download, which both need and which would hide a difference.
 func (load awsLoad) compareCold(ctx context.Context, b *bench, w *world, s settings) error {
 	s.noSchemaCache = true
 	direct, err := newWorld(ctx, b, s)

@@ -68,7 +68,7 @@ func composeAndSummarise(text []byte) error {
 	return nil
 }
 
-// timePerEntry returns nanoseconds. What earlier rounds left is collected first.
+// timePerEntry returns the nanoseconds that work takes for each entry. It first collects the garbage of earlier rounds.
 func timePerEntry(work func([]byte) error, text []byte, entries int) (float64, error) {
 	rounds := max(1, 100_000/entries) // as much work in each sample
 	runtime.GC()

@@ -33,13 +33,13 @@ func crash(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// aftermath is what a killed server left and the next one made of it.
+// aftermath is the result of a crash: how long the next server took to resume, and how much work was lost or done twice.
 type aftermath struct {
 	resumed     time.Duration
 	lost, twice int
 }
 
-// eachTold is how many deliveries tell of one push.
+// eachTold is how many webhook deliveries announce the same push.
 const eachTold = 5
 
 func (w *world) crash(ctx context.Context, pulls int) (aftermath, error) {
@@ -86,8 +86,7 @@ func (w *world) crash(ctx context.Context, pulls int) (aftermath, error) {
 	return after, nil
 }
 
-// tell hands over every push several times, as deliveries of their own, and
-// returns when all are acknowledged.
+// tell delivers each push's webhook eachTold times, under different IDs, and returns when all are acknowledged.
 func (w *world) tell(ctx context.Context, c *crowd) error {
 	errs := make([]error, len(c.pushes))
 	var answered sync.WaitGroup

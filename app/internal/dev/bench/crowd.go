@@ -17,7 +17,7 @@ type crowd struct {
 	pushes []push // one a pull request
 }
 
-// push is what a forge sends of one: the branch moved, the pull request with it.
+// push is the two webhooks that a forge sends for one push: one for the branch, and one for its pull request.
 type push struct{ branch, pull letter }
 
 func (p push) letters() []letter { return []letter{p.branch, p.pull} }
@@ -75,7 +75,7 @@ func (w *world) branches(ctx context.Context, n int, value string) error {
 	return err
 }
 
-// sort pairs the letters of each push.
+// sort pairs the two webhooks of each push.
 func (c *crowd) sort(letters []letter, n int) error {
 	branches, pulls := map[string]letter{}, map[int]letter{}
 	for _, l := range letters {

@@ -79,7 +79,7 @@ func (b *bench) digestIn(ctx context.Context, by, path string) (c digestCost, er
 	return c, json.Unmarshal(out, &c)
 }
 
-// digestOnce is such a process.
+// digestOnce computes one digest in this process, which digests has started to measure its cost.
 func digestOnce(args []string) error {
 	// The benchmark's own code, with its cloud clients, takes more memory than a small plan.
 	atStart, err := statusField("/proc/self/status", "VmRSS:")

@@ -13,7 +13,7 @@ import (
 	"text/tabwriter"
 )
 
-// bar is one thing measured.
+// bar is one benchmark, which the command line can select by name.
 type bar struct {
 	name, about string
 	measure     func(ctx context.Context, b *bench) error
@@ -41,7 +41,7 @@ type row struct {
 	missed      bool
 }
 
-// unit of a ratio of ours to the floor.
+// ratio is the unit of a figure that divides chant's result by its baseline's.
 const ratio = "x"
 
 // atMost adds a figure whose median may not be above a limit.
@@ -81,7 +81,7 @@ func (b *bench) say(format string, args ...any) {
 	fmt.Fprintf(b.progress, "  "+format+"\n", args...)
 }
 
-// of chooses a size.
+// of returns short under -short, and otherwise full.
 func (b *bench) of(full, short int) int {
 	if b.short {
 		return short
@@ -109,7 +109,7 @@ func (r row) text() string {
 	return text
 }
 
-// number keeps three digits that count, and all of a larger number.
+// number formats a value with three significant digits, or as a whole number from 100 up.
 func number(v float64) string {
 	if v >= 100 {
 		return fmt.Sprintf("%.0f", v)
@@ -180,7 +180,7 @@ func over(ours, floor []float64) []float64 {
 
 func median(samples []float64) float64 { return quantile(samples, 0.5) }
 
-// quantile takes the nearest rank; of no samples it is NaN-free and 0.
+// quantile interpolates between the two nearest samples. It returns 0 if there are none.
 func quantile(samples []float64, q float64) float64 {
 	if len(samples) == 0 {
 		return 0

@@ -60,7 +60,7 @@ func alone(ctx context.Context, b *bench) (*ledger.Ledger, *git.Clone, error) {
 	return ledger.Open(clone, time.Now), clone, nil
 }
 
-// line decides to append a line to a file.
+// line returns a ledger write that appends text to a file.
 func line(path, text string) ledger.Decide {
 	return func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: path, Content: []byte(text), Append: true}}, nil
@@ -109,7 +109,7 @@ func millis(seconds []float64) []float64 {
 	return out
 }
 
-// fill writes n files. Their content is one, for trees are what is measured.
+// fill returns a ledger write of n files. They have the same content, because the cost of git trees is what is measured.
 func fill(n int, path func(int) string) ledger.Decide {
 	return func(*ledger.Snapshot) ([]ledger.File, error) {
 		files := make([]ledger.File, n)

@@ -14,8 +14,7 @@ import (
 // runs the real one or answers for it.
 type planner struct{ real, log string }
 
-// What a planner finds in its environment. Only runs of a plan have it, which
-// is what is counted.
+// The environment variables of the stand-in planner. Only plans get them, so only plans are counted.
 const (
 	planLog  = "BENCH_PLANNER_LOG"
 	planReal = "BENCH_PLANNER_REAL"
@@ -24,7 +23,7 @@ const (
 // logPrefix precedes the path in planLog, because a file that credentials name is read-only.
 const logPrefix = "append="
 
-// actingPlanner tells by the name it was started under.
+// actingPlanner reports whether this program was started under the name terraform, and returns its settings.
 func actingPlanner(args []string) (planner, bool) {
 	if filepath.Base(args[0]) != "terraform" {
 		return planner{}, false
@@ -32,8 +31,8 @@ func actingPlanner(args []string) (planner, bool) {
 	return planner{real: os.Getenv(planReal), log: strings.TrimPrefix(os.Getenv(planLog), logPrefix)}, true //nolint:forbidigo // as the tool it stands for
 }
 
-// plannerIn copies this program into a directory under a planner's name and
-// returns its path. A link would not do: a wall opens the file it leads to.
+// plannerIn copies this program into a directory under a planner's name and returns its path. A link would not do: the
+// sandbox opens the file it leads to.
 func (b *bench) plannerIn(dir string) (string, error) {
 	path := filepath.Join(dir, "terraform")
 	from, err := os.Open(b.self)

@@ -63,7 +63,8 @@ func reads(ctx context.Context, b *bench) error {
 	return e.manyPulls(ctx, b, fullPlan)
 }
 
-// create fills chant's caches too. It ends with an apply, so chant has no refresh of the current state.
+// create applies the resources with chant and by hand, which also fills chant's caches. It ends with an apply, so chant
+// has no cached refresh of the current state.
 func (e *estate) create(ctx context.Context) error {
 	const value = "created"
 	done := make(chan error)

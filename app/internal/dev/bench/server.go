@@ -137,13 +137,13 @@ func (s *server) end(sig syscall.Signal) error {
 	return errors.Join(err, s.log.Close())
 }
 
-// what a server has left: deliveries nobody worked and jobs that did not end.
-// The sweep that waits for its hour is nothing to do.
+// leftQuery counts a server's unprocessed deliveries and unfinished jobs. A sweep that is scheduled for later does not
+// count.
 const leftQuery = `SELECT
 	(SELECT count(*) FROM deliveries WHERE state = 'pending') +
 	(SELECT count(*) FROM river_job WHERE state IN ('available', 'running', 'pending', 'retryable', 'scheduled'))`
 
-// left counts it, from the database as any reader may.
+// left returns the result of leftQuery.
 func (s *server) left(ctx context.Context) (n int, err error) {
 	err = s.ask(ctx, leftQuery, &n)
 	return n, err

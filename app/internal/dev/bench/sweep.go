@@ -40,7 +40,7 @@ func apiUse(kind engine.ForgeKind) func(context.Context, *bench) error {
 
 func counted(n int) []float64 { return []float64{float64(n)} }
 
-// idleHour scales the limits, which are for 100 repositories.
+// idleHour counts the API calls of an hour of sweeps. It scales the limits to the number of repositories.
 func (f *fleet) idleHour(ctx context.Context, b *bench) error {
 	f.renewBudget()
 	if err := f.sweeps(ctx, int(time.Hour/sweepInterval)); err != nil {
@@ -68,7 +68,8 @@ type loss struct {
 	recovered func() bool
 }
 
-// losses uses a repository each, so that no event makes the sweep find another.
+// losses returns the events whose webhooks are to be lost. Each has its own repository, so that no event makes the sweep
+// find another.
 func (f *fleet) losses(ctx context.Context, unchecked string) []loss {
 	alice := f.forge.As(f.alice)
 	pushed, commented, reviewed, merged, approved := f.pulls[0][1], f.pulls[1][1], f.pulls[2][0], f.pulls[3][0], f.pulls[4][1]

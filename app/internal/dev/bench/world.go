@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// world is a forge on loopback with one repository of many roots, the program
-// that serves it, and the post between them.
+// world is a forge on loopback with one repository of many roots, the program that serves it, and the postOffice that
+// relays its webhooks.
 type world struct {
 	*server
 	others     []*server // further replicas, which get no webhooks
@@ -161,8 +161,8 @@ func (w *world) replicas() []*server { return append([]*server{w.server}, w.othe
 
 func replicaName(i int) string { return fmt.Sprintf("bench-replica-%d", i+1) }
 
-// swept waits for the sweep a server starts with, which comes when it has found
-// that it is alone: later it would find what a measurement is about to tell.
+// swept waits for the server's first sweep. If that came during a measurement, it would find the changes before their
+// webhooks arrive.
 func (w *world) swept(ctx context.Context) error {
 	return w.await(ctx, "the first sweep", func() (bool, error) {
 		var n int
@@ -171,7 +171,7 @@ func (w *world) swept(ctx context.Context) error {
 	})
 }
 
-// close ends everything; what it says cannot change a figure any more.
+// close stops the servers and the forge. It ignores errors, which can no longer change a figure.
 func (w *world) close() {
 	for _, other := range w.others {
 		_ = other.stop()
@@ -311,8 +311,7 @@ func (w *world) configure(ctx context.Context, s settings) error {
 	return nil
 }
 
-// isolation is the wall a server takes by itself, or none where this machine
-// has none that works.
+// isolation returns the server's isolation setting: auto, or none if no sandbox works on this machine.
 func isolation(ctx context.Context) string {
 	if _, err := exec.DetectWall(ctx, exec.WallAuto); err != nil {
 		return exec.WallNone

@@ -25,19 +25,19 @@ import (
 // Kinds are the gates that a green commit's apply can offer. The others are only those of deployments.
 var Kinds = []applygates.Kind{applygates.Main, applygates.Root, applygates.Hotfix, applygates.Round, applygates.Wave, applygates.Component}
 
-// Names are what the plan destroys, replaces, forgets and runs. #2 has caused none of it.
+// Names are the resources that the plan destroys, replaces, forgets and runs. Pull request #2 has caused none of that.
 var Names = []string{"db.orders", "cache.sessions", "disk.old", "job.migrate", "data.external.version", "action.notify.team"}
 
 const root, mainGate = "app", "pr-apply"
 
-// Waiting is an apply of three merges that changed one root. #1 is revoked.
+// Waiting is an apply of three merges that changed one root. The approval of pull request #1 is revoked.
 type Waiting struct {
 	*applying.Apply
 
 	// Gate has the plan, and Line is the start of the line that approves it.
 	Gate applying.GatedPlan
 	Line string
-	// Own is #2.
+	// Own is the merge of pull request #2.
 	Own record.Merge
 }
 

@@ -70,7 +70,8 @@ func (a actions) workflow(n *project.Node) Workflow {
 	return w
 }
 
-// admits applies the filters of on.push to a ref. Filters for the other kind of ref alone exclude it.
+// admits reports whether the filters of on.push accept a branch or tag. Filters for only the other kind of ref exclude
+// it.
 func admits(push *project.Node, kind, other, ref string) bool {
 	switch {
 	case push.Get(kind) != nil:
@@ -155,7 +156,8 @@ func (a actions) unfit(job *project.Node) string {
 	return ""
 }
 
-// jobNames uses a wildcard for matrix values, so that the name survives an edit of the matrix.
+// jobNames returns the names of the checks that a job reports. It uses a wildcard for most matrix values, so that the
+// name survives an edit of the matrix.
 func jobNames(job project.Field) []string {
 	name := strings.TrimSpace(cmp.Or(looseyaml.Text(job.Value.Get("name")), job.Name))
 	matrix := job.Value.Get("strategy").Get("matrix")

@@ -50,7 +50,7 @@ func MayRunApply(repo fs.FS, dir, text string) bool {
 	return f.script(dir, commands) || dir != "." && f.script(".", commands) // a pipeline starts at the top
 }
 
-// mayApply judges a pipeline of another repository by its name.
+// mayApply guesses from its name whether a pipeline in another repository applies Terraform.
 func mayApply(name string) bool {
 	name, _, _ = strings.Cut(name, "@")
 	base := path.Base(name)
@@ -66,7 +66,7 @@ type follower struct {
 	seen []string
 }
 
-// first reports whether something is still to be followed.
+// first marks a script, target or action as seen. It returns false if it was seen before, or maxFollowed is reached.
 func (f *follower) first(what string) bool {
 	if len(f.seen) == maxFollowed || slices.Contains(f.seen, what) {
 		return false

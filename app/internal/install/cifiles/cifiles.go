@@ -154,7 +154,8 @@ const (
 	unfitNeeds     = "it waits for a job that cannot be required"
 )
 
-// spread marks the jobs that wait for an unfit one. unfit and needs are by job.
+// spread marks as unfit the jobs that wait for an unfit one, which is a job whose check must not be required. Both maps
+// are keyed by job.
 func spread(unfit map[string]string, needs map[string][]string) {
 	for changed := true; changed; {
 		changed = false

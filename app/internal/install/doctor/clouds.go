@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// issuer only warns, since a vendor may accept more than it documents.
+// issuer checks that each cloud accepts the server's URL as an OIDC issuer. It only warns, since a vendor may accept more
+// than it documents.
 func (r *repository) issuer() (out []finding) {
 	var entries []config.Credentials
 	for _, env := range r.serverEnvs() {

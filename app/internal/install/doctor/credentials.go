@@ -13,7 +13,8 @@ func isUnset(s config.CredentialsSet) bool {
 	return s.File == "" && len(s.Command)+len(s.Env) == 0 && !s.HasRole()
 }
 
-// lacking adds the fix to a finding about an entry that lacks a set. The run joins these entries into one block.
+// lacking adds the fix to a finding about a credentials entry that has no plan or apply credentials. addCredentials later
+// joins these entries into one block of settings.
 func (r *repository) lacking(f finding, env project.Env, name string) finding {
 	entry := config.Credentials{Repository: r.name, Env: env.Name}
 	entries := r.Config.EntriesOf(r.listed, env.Name)
@@ -42,7 +43,7 @@ func (r *repository) lacking(f finding, env project.Env, name string) finding {
 	return f
 }
 
-// addCredentials ends the last fix that asks for an entry with the block for all of them.
+// addCredentials appends one block with all missing credentials entries to the last fix that asks for such an entry.
 func (r *Report) addCredentials(file snippet.Server) {
 	var entries []snippet.Value
 	var last *Result

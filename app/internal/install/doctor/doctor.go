@@ -25,7 +25,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Doctor has the server's own ways to reach things.
+// Doctor checks an installation, using the same settings, forge clients and drivers as the server.
 type Doctor struct {
 	Config *config.Config
 	// Prerequisites reports the missing programs and files that stop the server from starting.

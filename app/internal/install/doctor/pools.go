@@ -44,7 +44,8 @@ func (r *repository) pools(ctx context.Context) (out []finding) {
 	return out
 }
 
-// envsByPool takes the names from the mapping while there is no declaration, because the pull request that adds one needs the workers.
+// envsByPool returns the repository's environments by worker pool. Without a declaration it takes them from the setting
+// pools, because the pull request that adds one needs the workers too.
 func (r *repository) envsByPool() map[string][]string {
 	envs := map[string][]string{}
 	if r.workspace == nil {

@@ -61,7 +61,7 @@ func (r *repository) pushChecks(ctx context.Context) {
 		r.add("push-ledger", p.push(ctx, ledger.Branch, "refs/heads/chant/doctor-"+p.id, ledgerRules))
 		r.add("push-tag", p.push(ctx, "ci/ tags", "refs/tags/ci/doctor/"+p.id, tagRules))
 		r.add("push-lease", p.push(ctx, "leases", "refs/chant/lease/doctor-"+p.id, rules{}))
-		// The refs stay until then: a forge may drop the event of a ref that is gone.
+		// The test refs stay until this check ends, because a forge may drop the webhook for a ref that is gone.
 		p.webhookChecks(ctx, after, markErr)
 	}()
 	kind := r.repo.Instance.Kind
@@ -69,7 +69,7 @@ func (r *repository) pushChecks(ctx context.Context) {
 	r.add("tag-protection", protection("ci/ tags", "mark a commit green", tagRules, protectTags[kind]))
 }
 
-// push tries a test ref in place of target, whose rules are given.
+// push pushes a test ref, to find out whether chant could push the real refs that target describes.
 func (p *probe) push(ctx context.Context, target, ref string, targetRules rules) finding {
 	fix := "allow chant's account to push " + target + "; see \"Rejected pushes\" in docs/guides/troubleshooting.md"
 	if targetRules.err == nil && targetRules.Blocked != "" {

@@ -31,7 +31,8 @@ type Result struct {
 	block string         // the end of Fix
 }
 
-// addBlock does not hide secrets: a block has none, and all below the key credentials would be taken for one.
+// addBlock appends a block of settings to the fix. It does not mask secrets: a block has none, and everything below the
+// key "credentials" would be taken for one.
 func (r *Result) addBlock(b snippet.Block) {
 	r.block = "\n\n" + note.Visible(b.YAML()) + "\n"
 	r.Fix += r.block
@@ -78,7 +79,7 @@ func (r Report) Text() string {
 	return b.String()
 }
 
-// finding is a result without its place. Its texts may quote the forge or the repository.
+// finding is a Result without the names of its check and repository. Its texts may quote the forge or the repository.
 type finding struct {
 	status       Status
 	message, fix string

@@ -14,7 +14,7 @@ import (
 
 const fixReport = "report this as a fault in chant, with the output of --json"
 
-// unapplied describes a wait after the merge.
+// unapplied returns the result of a step that still waits after the merge, from the apply's commit status.
 func (r *run) unapplied(ctx context.Context) (result, error) {
 	status, err := r.status(ctx, project.StageApply)
 	return r.unfinished(status), err

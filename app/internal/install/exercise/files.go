@@ -29,7 +29,7 @@ const workspaceText = `{
 const configText = `{"terraform": {"plainRoots": true, "roots": {"exercise": {"dir": "exercise"}}}}
 `
 
-// The backend inmem needs no credentials and no writable path.
+// rootText is the Terraform root of the exercise. Its backend, inmem, needs no credentials and no writable path.
 const rootText = `# Written by chant doctor --exercise. It creates nothing, and its state is discarded.
 terraform {
   backend "inmem" {}

@@ -71,8 +71,8 @@ func (r *run) status(ctx context.Context, stage string) (forges.Status, error) {
 	return status, err
 }
 
-// unfinished describes a wait by the server's status, and ends it if that is a failure. The server posts
-// no error, but on GitLab a status reads as one for a moment while its text changes.
+// unfinished turns the server's commit status into a step's result: failed for a failure, and otherwise pending. The
+// state "error" is pending too, because GitLab shows it for a moment while a status's text changes.
 func (r *run) unfinished(s forges.Status) result {
 	switch s.State {
 	case "":
@@ -160,7 +160,7 @@ func (r *run) reviewed(ctx context.Context) (result, error) {
 	return pending("%s", r.pullURL()), err
 }
 
-// approved relies on blockMerge, under which the status succeeds only with an approval.
+// approved checks that the pull request is approved. Under blockMerge, the plan's status succeeds only then.
 func (r *run) approved(ctx context.Context) (result, error) {
 	status, err := r.status(ctx, project.StagePlan)
 	switch {

@@ -101,7 +101,7 @@ func (r *run) pushAtomically(ctx context.Context) (result, error) {
 	return passed("one push moved a branch and deleted a lease"), nil
 }
 
-// removeRefs also closes a pull request that is still open, because its branch is gone.
+// removeRefs deletes the test branches and the test lease. That also closes a pull request that is still open.
 func (r *run) removeRefs(ctx context.Context) (result, error) {
 	left, err := r.site.Clone.RemoteRefs(ctx, r.pushed...)
 	for ref, commit := range left {
@@ -110,7 +110,8 @@ func (r *run) removeRefs(ctx context.Context) (result, error) {
 	return passed("the test branches and the test lease are deleted"), err
 }
 
-// ledgerPush is left to the operator, since chant has no other account. The commit is empty, and harmless if it lands.
+// ledgerPush tells the operator how to check that people cannot push to the ledger, since chant has no other account to
+// try it with. The commit is empty, and harmless if it lands.
 func ledgerPush(context.Context) (result, error) {
 	const message = "run this in your own clone of the repository. The forge must refuse the push:\n" +
 		"git fetch origin chant/lifecycle &&\n" +

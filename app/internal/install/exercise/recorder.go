@@ -70,7 +70,7 @@ func (r *Recorder) add(source string, body []byte) {
 	}
 }
 
-// addFields takes valid JSON.
+// addFields adds the path and type of each field in value, which must be valid JSON.
 func addFields(fields map[string]bool, path string, value json.RawMessage) {
 	switch value[0] {
 	case '{':

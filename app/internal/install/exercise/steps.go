@@ -8,7 +8,7 @@ const (
 	fixEvent  = " events, which `chant doctor` checks; otherwise read the server's log"
 )
 
-// firstSteps find what they can before a person is asked for anything.
+// firstSteps returns the checks that need no person, so that problems show before anyone is asked to approve.
 func (r *run) firstSteps() []step {
 	return []step{
 		{name: "repository", do: r.open, fix: "correct the name, and give chant's account access to the repository or install the app on it"},

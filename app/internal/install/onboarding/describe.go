@@ -55,7 +55,8 @@ func (d *description) lines(all []string) {
 	}
 }
 
-// block does not use note.Fence, which would hide all below the key credentials. A block's values have no line break or backtick.
+// block adds a fenced code block, whose values must have no line break or backtick. It does not use note.Fence, which
+// would mask everything below the key "credentials".
 func (d *description) block(language, text string) {
 	d.linef("\n```%s\n%s\n```\n", language, note.Visible(text))
 }
@@ -175,7 +176,7 @@ func (d *description) warnings() {
 	}
 }
 
-// findings has one item for each reason.
+// findings adds a list of what the scan left out, with one item for each reason.
 func (d *description) findings(title string, all []scaffold.Finding) {
 	things := map[string][]string{}
 	for _, f := range all {

@@ -46,7 +46,8 @@ func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) 
 	return pull, err
 }
 
-// stillOpen takes the earlier onboarding pull requests, newest first.
+// stillOpen returns the open one of the earlier onboarding pull requests, which are newest first. Without one, its error
+// says how to go on.
 func stillOpen(earlier []engine.Change) (engine.Change, error) {
 	if i := slices.IndexFunc(earlier, func(c engine.Change) bool { return c.State == engine.Open }); i >= 0 {
 		return earlier[i], nil
@@ -68,7 +69,7 @@ func (r *Repository) withCredentials(envs []scaffold.Env) (names []string) {
 	return names
 }
 
-// configuredName has the host only where the configuration needs it.
+// configuredName returns the repository's name as the settings write it, with the host only if there are several forges.
 func (r *Repository) configuredName() string {
 	repo := r.Listed
 	if repo.Name == "" { // it only matches a pattern

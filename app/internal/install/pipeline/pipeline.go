@@ -104,7 +104,8 @@ func (p *pipeline) locate() error {
 	return nil
 }
 
-// defaultDir prefers a directory in use, because Forgejo and Gitea read only the first one that exists.
+// defaultDir returns the directory for workflow files. It prefers one in use, because Forgejo and Gitea read only the
+// first that exists.
 func (p *pipeline) defaultDir() string {
 	dirs := p.forge().dirs
 	for _, dir := range dirs {

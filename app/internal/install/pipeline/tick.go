@@ -29,7 +29,7 @@ func (p *pipeline) OwnTick() bool {
 	})
 }
 
-// TickHours is for the template.
+// TickHours gives the templates the interval of the tick's schedule.
 func (*pipeline) TickHours() int { return tickHours }
 
 // Tick is the job that all pipelines of a repository share.

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/lists"
 )
 
-// peers lists the files of one directory and extension under each name that they set.
+// peers has, for each name that is assigned, the files that assign it. The files share one directory and extension.
 type peers map[string][]string
 
 func (co *checkout) peersOf(file string) peers {

@@ -118,7 +118,7 @@ func (lay *layout) markLinked() {
 	}
 }
 
-// onlyShares reports whether a directory's files are linked to, and name no state where they are.
+// onlyShares reports whether a directory only holds files that others link to, and has no state of its own.
 func (lay *layout) onlyShares(d *directory) bool {
 	stateless := d.State.InCheckout() || len(d.BackendLacks) > 0
 	return d.linked && (d.Backend == "" || stateless && len(lay.loose[d.path]) == 0 && envOfLabel(path.Base(d.path)) == "")
@@ -181,7 +181,8 @@ func (lay *layout) excluded(dir string) string {
 	return ""
 }
 
-// isSample tells a directory of tests from the environment "test" by what is around it.
+// isSample reports whether a directory holds examples or tests. It tells tests from an environment named "test" by the
+// directories around them.
 func (lay *layout) isSample(dir string) bool {
 	if m := testDir.FindStringSubmatch(dir); m != nil {
 		if key, _ := family(m[1]); !lay.families[key] && !isEnvParent(path.Base(path.Dir(m[1]))) {
@@ -191,7 +192,7 @@ func (lay *layout) isSample(dir string) bool {
 	return sampleDir.MatchString(dir)
 }
 
-// isAccount recognises an environment that is called "example" or the like.
+// isAccount reports whether a directory is a real environment although it has a name like "example".
 func (lay *layout) isAccount(d *directory) bool {
 	return isEnvParent(path.Base(path.Dir(d.path))) && !lay.isSample(path.Dir(d.path)) && d.State.Exact() && !d.State.InCheckout()
 }

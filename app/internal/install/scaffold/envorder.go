@@ -35,7 +35,8 @@ func predecessors(env string, others []string, order project.EnvOrder) []string 
 	return slices.SortedFunc(slices.Values(lists.Without(earlier, implied)), byStage)
 }
 
-// envOrder returns the "after" of new environments, which are sorted by stage. Declared ones that have no order get no follower.
+// envOrder returns the field "after" for the new environments, which must be sorted by stage. It returns nil if several
+// are declared already and none of them has an order.
 func (rd *renderer) envOrder(added []string) project.EnvOrder {
 	declared := rd.existing.envs()
 	if len(declared) > 1 && !slices.ContainsFunc(declared, func(e project.Env) bool { return len(e.After) > 0 }) {

@@ -28,7 +28,8 @@ type envEntry struct {
 	Components []string         `json:"components,omitempty"`
 }
 
-// newDefaults only plans while another tool applies. That tool may need every status to pass, so none stays pending.
+// newDefaults returns x-bot.defaults for a new declaration. If another tool applies, chant only plans, and does not block
+// merges, because that tool may need every status to pass.
 func (res *findings) newDefaults() envSettings {
 	alone := len(res.Appliers) == 0
 	defaults := envSettings{ApplyOnMerge: alone, BlockMerge: alone, ApproveOnReview: true, ApplyBy: "root"}
@@ -38,7 +39,8 @@ func (res *findings) newDefaults() envSettings {
 	return defaults
 }
 
-// ownSettings are for a new environment that inherits nothing. It is no easier to approve than the declared ones.
+// ownSettings returns the settings of a new environment in a file without x-bot.defaults. They make it no easier to
+// approve than the declared ones.
 func (rd *renderer) ownSettings() *envSettings {
 	some := func(is func(project.Env) bool) bool { return slices.ContainsFunc(rd.existing.envs(), is) }
 	takenOver := len(rd.result.Appliers) == 0 || some(func(e project.Env) bool { return e.ApplyOnMerge })
@@ -125,7 +127,8 @@ func (rd *renderer) addEnvs(doc *document) {
 	}
 }
 
-// keepComponents lists the components that an environment has only because there is no other.
+// keepComponents writes an explicit list of components for the only declared environment, so that it keeps them when
+// others are added.
 func (rd *renderer) keepComponents(doc *document) {
 	var names []string
 	for _, c := range rd.existing.project.Components {

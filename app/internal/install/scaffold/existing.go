@@ -267,7 +267,8 @@ func (s *scanner) guessEnv(r *Root, mark bool) {
 	}
 }
 
-// envField is the "env" of a new root. With defaults, it keeps the root in place when environments are added.
+// envField returns the field "env" for a new root, or "" if it needs none. With x-bot.defaults it is always set, so that
+// the root stays in place when environments are added.
 func (e *existing) envField(r *Root) string {
 	if e.inherits() || e.envOf(r.Name) != r.Env {
 		return r.Env

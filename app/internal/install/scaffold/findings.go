@@ -50,7 +50,7 @@ func (res *findings) pending() map[string][]byte {
 	return pending
 }
 
-// parses reports a directory's problem, if it has one.
+// parses reports whether a directory has no parse problem, and otherwise adds the problem to Unparsed.
 func (res *findings) parses(dir, problem string) bool {
 	if problem != "" && !slices.Contains(res.Unparsed, Finding{dir, problem}) {
 		res.Unparsed = append(res.Unparsed, Finding{dir, problem})

@@ -14,7 +14,7 @@ func (s *scanner) guessStates() {
 		if len(r.outline.Needs.Variables) > 0 {
 			r.guess("envVars")
 		}
-		// The code names a state by itself, so the files may not be in use.
+		// The root's code names a state by itself, so its backend files may not be in use.
 		if own := s.layout.dirs[r.Dir].State; r.project == nil && len(r.BackendFiles) > 0 && own.Exact() && !own.InCheckout() {
 			r.guess("backendFiles")
 		}

@@ -96,7 +96,7 @@ func (mf *manifestFinder) plainManifests(dir string, files []string, kustomized 
 	return "", true
 }
 
-// isObject also notes the controllers that deploy from git.
+// isObject reports whether a file is a Kubernetes object. It also notes if the file shows that Flux or Argo CD deploys.
 func (mf *manifestFinder) isObject(file string) bool {
 	data, err := fs.ReadFile(mf.checkout.fsys, file)
 	if err != nil {

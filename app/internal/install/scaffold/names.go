@@ -107,8 +107,9 @@ func (lay *layout) extendFamilies(named map[string]bool) {
 	}
 }
 
-// layoutsOf describes how a directory names its environment: for those beside it, and for those in the directories beside its parent.
-// Only a suffix may follow any name, because a prefix is often a word, as in dev-tools.
+// layoutsOf returns patterns for how a directory's path names its environment, to match against its siblings and the
+// children of its parent's siblings. It generalizes only a suffix, because a prefix is often just a word, as in
+// dev-tools.
 func layoutsOf(dir string) []string {
 	parent, name := path.Dir(dir), path.Base(dir)
 	env := envOfLabel(name)
@@ -135,7 +136,7 @@ func (lay *layout) envOfPath(dir string) string {
 	return ""
 }
 
-// assignEnvs leaves Env empty where nothing names one.
+// assignEnvs infers each root's environment from its label, path or project. It leaves Env empty if none names one.
 func (s *scanner) assignEnvs() {
 	named := map[string]bool{}
 	for _, r := range s.result.Roots {

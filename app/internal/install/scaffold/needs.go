@@ -14,7 +14,7 @@ type Need struct {
 	None bool `json:"none,omitempty"`
 	// For lists the providers and backends that are known to need some.
 	For []string `json:"for,omitempty"`
-	// Guessed lists its directories if no name places any of them in it.
+	// Guessed lists the environment's directories, if none of them was placed in it by its name.
 	Guessed []string `json:"guessed,omitempty"`
 }
 
@@ -28,7 +28,8 @@ func (r *Root) needsCredentials() []string {
 	return names
 }
 
-// needsNothing is false if the scan cannot see all that a root runs.
+// needsNothing reports whether a root certainly needs no credentials. It is false if the scan cannot see all that it
+// runs.
 func (r *Root) needsNothing() bool {
 	hidden := r.Terragrunt || r.Hooks.Any() || r.outline.CallsRemote
 	return !hidden && len(r.outline.Unset) == 0 && len(r.needsCredentials()) == 0

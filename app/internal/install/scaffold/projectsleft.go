@@ -16,7 +16,8 @@ func (res *findings) leaveOut(shown, why string) {
 	res.warn("project-left-out", "These projects get no root, so chant does not deploy them. The list of what is not carried over says why.", shown)
 }
 
-// drops returns drop, and reports a dropped root that came from a project.
+// drops returns drop unchanged. If that is true for a root imported from another tool's project, it reports the project
+// as left out.
 func (res *findings) drops(r *Root, drop bool, why string) bool {
 	if drop && r.project != nil {
 		res.leaveOut(r.project.shown, why)

@@ -157,7 +157,7 @@ var (
 	notInTemplate = regexp.MustCompile(`[^a-z0-9{}]+`)
 )
 
-// literals is higher for a narrower pattern.
+// literals counts the characters of the rule's pattern outside placeholders. A narrower pattern has more.
 func (c candidate) literals() int { return len(placeholder.ReplaceAllString(c.rule.Match, "")) }
 
 // generalize keeps the placeholders in which roots of one shape differ, and those that a new root is likely to change.

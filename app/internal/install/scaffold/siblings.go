@@ -77,7 +77,8 @@ func (v *variantFinder) lenderFor(d *directory) (_ lender, found bool) {
 	return lender{}, false
 }
 
-// fits is false for the same key, which is how one root is copied for several accounts.
+// fits reports whether a directory can use a lender's backend files. It cannot if both have the same state key, which is
+// how one root is copied for several accounts.
 func (v *variantFinder) fits(l lender, d *directory) bool {
 	env := v.layout.envOfPath(l.path)
 	return l.Backend == d.Backend && l.State.Key() != d.State.Key() && (env == "" || env == v.layout.envOfPath(d.path))
@@ -104,7 +105,7 @@ func (v *variantFinder) borrowBackends(sets fileSets, d *directory) {
 // siblingPath is equal for the files at the same place in directories beside each other.
 func siblingPath(dir, rel string) string { return path.Dir(dir) + "/*/" + rel }
 
-// indexAlternatives has the siblingPath of each file with an alternative.
+// indexAlternatives returns the siblingPath of each var or backend file for which hasAlternative is true.
 func (v *variantFinder) indexAlternatives() map[string]bool {
 	found := map[string]bool{}
 	for dir := range v.layout.dirs {

@@ -15,7 +15,8 @@ var (
 	pinLine = regexp.MustCompile(`(?m)^\s*["']?(?:[\w:.-]+[/:.])?(terraform|opentofu|terragrunt)["']?[ \t=][^\d#\n]*(\d[\w.-]*)`)
 )
 
-// warnAboutVersion does not look for the version, because the server is usually another machine.
+// warnAboutVersion warns that a root pins a Terraform version. It does not check whether that is installed, because the
+// server is usually another machine.
 func (s *scanner) warnAboutVersion(r *Root) {
 	const message = "These pin a version. Install it on the server or set terraformDownload; `chant doctor --branch NAME` checks it before the merge."
 	if r.Version != "" {

@@ -74,7 +74,7 @@ func (s *workflowStage) builtIn(name, extra string) {
 	args := s.env.arguments(slices.Concat(shellCommands(extra)...))
 	if s.digger {
 		s.selected = cmp.Or(s.root.Workspace, "default")
-		// Its manual does not say whether Terragrunt gets the workspace.
+		// Digger's manual does not say whether Terragrunt gets the workspace.
 		s.unsure = s.unsure || s.selected != "default" && s.layout.dirs[s.root.Dir].Unit != nil
 	} else if name == "plan" { // only this step selects the workspace and passes its var file
 		s.selected = cmp.Or(s.root.Workspace, "default")

@@ -17,7 +17,8 @@ import (
 
 const suggestedAccount = "chant"
 
-// accountField is the name that a form shows. A server that has been connected has its account already.
+// accountField returns the name that the form shows for chant's new account. A repeated setup suggests none, because the
+// account exists already.
 func accountField(r *http.Request, v *session) string {
 	if r.PostForm.Has("account") || v.Again {
 		return field(r, "account")
@@ -47,7 +48,8 @@ func (f *Forge) createAccount(ctx context.Context, admin *forgejo.Conn, login st
 	return nil
 }
 
-// asAdmin sees the repositories to which a new account has no access yet.
+// asAdmin returns the connection with the administrator's token, if there is one, to see the repositories to which a new
+// account has no access yet.
 func (f *Forge) asAdmin() Forge {
 	admin := *f
 	if f.AdminToken != "" {

@@ -95,7 +95,8 @@ func entryViews(entries []entry, found scans, selected []string, defaultEnv stri
 	return views
 }
 
-// missingEntries starts with the selected repositories.
+// missingEntries returns an empty entry for each scanned environment that may need credentials and has none. Those of the
+// selected repositories come first.
 func missingEntries(entries []entry, found scans, selected []string) []entry {
 	var first, others []entry
 	for _, name := range slices.Sorted(maps.Keys(found)) {

@@ -92,7 +92,8 @@ func setAppWebhook(ctx context.Context, conn connection, c *config.Config) error
 	return onboarding.EnsureWebhook(ctx, forge, repos[0], c)
 }
 
-// onboard never fails, because setup succeeds without the pull request and the rules.
+// onboard opens a repository's onboarding pull request and protects its refs, as requested. It returns no error, because
+// setup succeeds without either.
 func onboard(ctx context.Context, repo *onboarding.Repository, request onboarding.Request) onboarding.Result {
 	var result onboarding.Result
 	if request.Pull {

@@ -44,7 +44,7 @@ func (s *Settings) nameRoles() error {
 
 type trustView struct{ Repository, Env, Terraform string }
 
-// Download needs no route, which would outlive the setup session.
+// Download returns the Terraform as a data URL. A route for it would outlive the setup session.
 func (t trustView) Download() template.URL {
 	return template.URL("data:application/octet-stream;base64," + base64.StdEncoding.EncodeToString([]byte(t.Terraform))) //nolint:gosec // only base64 follows the fixed type
 }

@@ -83,7 +83,7 @@ func (s Search) addUndeclared(projects []deployable.Project, files []string, use
 	return nil
 }
 
-// rootsInOps skips invalid Ops, which the caller reports as errors.
+// rootsInOps returns the roots that a project's Ops name. It skips invalid Ops, which the caller reports as errors.
 func (s Search) rootsInOps(p project.Project) map[string]bool {
 	roots := map[string]bool{}
 	files, _ := declare.OpFiles(s.Checkout.Dir, s.Checkout.Workspace, p)

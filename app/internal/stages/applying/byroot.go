@@ -27,13 +27,13 @@ import (
 // byRoot is the strategy in which a root that may not start stops only its dependents.
 type byRoot struct{}
 
-// checkInput needs no resume record for a later wave, because the ledger has the earlier ones.
+// checkInput accepts every input. A later wave needs no resume record, because the ledger has the earlier ones.
 func (byRoot) checkInput(ApplyInput) error { return nil }
 
 func (byRoot) afterPlan(*Apply) {}
 
-// isRetry is false for a run that follows a new approval, and for one that follows a request, because the request
-// has already ended the holds that it was for.
+// isRetry reports whether a user has run the same commit again. It is false for a run that follows a new approval, or a
+// request to apply, because that request has already ended the holds that it was for.
 func (byRoot) isRetry(a *Apply, in ApplyInput, snap *ledger.Snapshot, env rootstate.Env, news rootstate.News) (bool, error) {
 	repeated := news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	if !repeated || !in.Job {
@@ -233,8 +233,8 @@ func (byRoot) withdrawn(ex *execution, holds record.Holds, tasks []*executor.Tas
 	return why
 }
 
-// recordedPlan leaves out the roots whose plans seem to show a secret, so that the others can be audited. Only an
-// approval at a gate covers such a root, and the record names that gate.
+// recordedPlan returns the plan to store on the ledger, without the roots whose plans seem to show a secret, so that the
+// others can be audited. Only an approval at a gate covers such a root, and the record names that gate.
 func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
 	var refused []string
 	var gated []*planning.PlanSet
@@ -264,7 +264,7 @@ func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
 	return rest
 }
 
-// partFiles returns nothing if the record would repeat the previous one.
+// partFiles returns the ledger files that record a partial apply, or none if they would repeat the previous record.
 func (byRoot) partFiles(a *Apply, snap *ledger.Snapshot, finished, behind []string, timestamp string) ([]ledger.File, error) {
 	part := applyRecord(a, snap, record.ViaNothing, timestamp)
 	if len(usedApprovers(a)) > 0 {

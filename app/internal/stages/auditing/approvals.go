@@ -85,7 +85,7 @@ func (t *tracer) untilApply(approvals, revocations []gate.Record) []gate.Record 
 	})
 }
 
-// relatedLines returns the lines of the gate files of the applied commits and their pull requests.
+// relatedLines returns the approvals and other gate records of the applied commits and their pull requests.
 func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 	for _, commit := range t.applied() {
 		ops := []string{project.OpGreen(commit, t.member)}

@@ -124,7 +124,8 @@ func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside 
 	return cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why)
 }
 
-// without returns the changes that the plan does not have. If it could not plan the root, a later plan decided those.
+// without returns those of a root's changes that the plan does not have. It returns nil if the plan could not show the
+// root, because a later plan decided its changes then.
 func (p approvedPlan) without(root string, changes []changelog.Resource) []changelog.Resource {
 	if !cover.Shows(p.doc, root) {
 		return nil
@@ -159,7 +160,7 @@ func permits(approved, applied changeset.Action) bool {
 	return approved != changeset.Delete && approved != changeset.Forget
 }
 
-// rootsIn returns the roots that a plan made at a commit has, and that had not applied that commit before.
+// rootsIn returns those of roots that are in a plan made at a commit, and that had not applied that commit before.
 func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changelog.Roots) (names []string) {
 	members := applygates.MembersOf(doc)
 	progress := t.progress()
@@ -266,8 +267,8 @@ func (t *tracer) gateOps() (ops []opAt, _ error) {
 	return ops, err
 }
 
-// mayHaveUsed reports whether the run may have used an approval. It has to be asked because all releases share their
-// gate files.
+// mayHaveUsed reports whether the run may have used an approval. All releases share their gate files, so it may belong to
+// another one.
 func (t *tracer) mayHaveUsed(line gate.Record) bool {
 	if cmp.Or(line.Environment, t.name) != t.name || project.DriftOf(line.Gate) != t.record.Correction {
 		return false

@@ -151,7 +151,7 @@ func readPart[T any](ctx context.Context, x *Index, name string, value *T) (err 
 	return err
 }
 
-// makePart returns the name of a new part.
+// makePart encodes a value as a new part of the index, and returns its name, which is a hash of its content.
 func makePart[T any](x *Index, value T) string {
 	data, _ := json.Marshal(value) //nolint:errchkjson // records have only plain values
 	sum := sha256.Sum256(data)

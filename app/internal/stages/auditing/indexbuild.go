@@ -15,7 +15,7 @@ import (
 const (
 	// recentCommits is how many commits stay open to changes. Once there are twice as many, the older ones are closed.
 	recentCommits = 16
-	// A closed volume takes no more commits once it has this many lines or changes.
+	// A closed volume takes no more commits once it has this many changelog lines or resource changes.
 	volumeLines   = 128
 	volumeChanges = 4096
 )
@@ -57,7 +57,8 @@ func renamesIn(log changelog.Env) (commits []string) {
 	return commits
 }
 
-// startsIn returns when each commit got its first record. The lines of a commit depend only on those that started earlier.
+// startsIn returns when each commit got its first ledger record. A commit's changelog lines depend only on the commits
+// that got theirs earlier.
 func startsIn(log changelog.Env) map[string]string {
 	starts := map[string]string{}
 	add := func(commit, timestamp string) { starts[commit] = min(cmp.Or(starts[commit], timestamp), timestamp) }

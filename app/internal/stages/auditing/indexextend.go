@@ -124,7 +124,7 @@ func commitOfFile(name string) string {
 	return commit
 }
 
-// carriedWith returns the merges below some sorted commits that their runs may have applied too.
+// carriedWith returns the earlier merges that the runs of some commits may have applied too. commits must be sorted.
 func (e *environment) carriedWith(commits []string) (below []string, _ error) {
 	seen := map[string]bool{}
 	for next := slices.Clone(commits); len(next) > 0; next = next[1:] {

@@ -11,16 +11,17 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Log has some of the changes of [Changes] by run and pull request, and says what it may lack.
+// Log is one page of the changelog: the changes of [Changes] by run and pull request, with warnings about what it may
+// lack.
 type Log struct {
 	Lines []changelog.Line
-	// Older is the number of further lines that were asked for.
+	// Older is how many more lines the period has.
 	Older    int
 	Warnings []string
 }
 
-// Log returns at least the newest n lines of a period, for one environment in every workspace project, or for all if
-// env is "".
+// Log returns at least the newest n changelog lines of a period, for one environment in every workspace project, or for
+// all environments if env is "".
 func (x *Index) Log(ctx context.Context, env string, days changelog.Days, n int) (log Log, _ error) {
 	err := x.retrying(ctx, func() (err error) {
 		log, err = x.readLines(ctx, env, days, n)

@@ -71,7 +71,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 	return run, err
 }
 
-// plannedChanges takes the plan of an apply as its changes.
+// plannedChanges returns the changes in an apply's plan, as if all of them had been applied.
 func plannedChanges(r record.Apply, plan *changeset.Document, origins lineage.Origins) (roots []record.RootChanges) {
 	for _, name := range applygates.MembersOf(plan) {
 		if isPart(r) && !slices.Contains(r.Members, name) {

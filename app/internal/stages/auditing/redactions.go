@@ -97,7 +97,7 @@ func (a *auditor) trusted(id *project.Identity) map[string]bool {
 	return a.redacted.all
 }
 
-// withWaivedIDs gives the needs of redacted plans the IDs that their waivers name.
+// withWaivedIDs wraps needsOf so that a policy finding whose text was redacted keeps the ID under which it was waived.
 func (r redacted) withWaivedIDs(needsOf func(gate.Record) []gate.Need) func(gate.Record) []gate.Need {
 	if needsOf == nil || len(r.findings) == 0 {
 		return needsOf

@@ -136,7 +136,7 @@ func (e *environment) appliedPlan(log changelog.Env, names lineage.Names, root s
 	return nil, nil
 }
 
-// startOf returns when the last of some runs before an apply record started, or "".
+// startOf returns the start time of the last run with the same cause that began before an apply was recorded, or "".
 func startOf(r record.Apply, runs []record.Changes) string {
 	for _, run := range slices.Backward(runs) {
 		if run.Timestamp <= r.Timestamp && run.Cause == causeOf(r) {

@@ -30,7 +30,7 @@ func (t *tracer) byRoot() bool {
 	return isPart(r) || len(t.ahead) > 0 || t.declaredByRoot
 }
 
-// finished returns the members that the apply brought up to date, if others were at another commit.
+// finished returns the members that the apply brought up to date. It is empty if all members applied together.
 func (t *tracer) finished() ([]string, error) {
 	if isPart(t.record) || t.record.Digest.IsZero() || !t.byRoot() && len(t.ahead) == 0 {
 		return t.record.Members, nil
@@ -39,7 +39,7 @@ func (t *tracer) finished() ([]string, error) {
 	return applygates.MembersOf(plan.Doc), err
 }
 
-// span returns the applied range with some of its merges.
+// span returns the apply's range of commits, with the given merges as the ones that it includes.
 func (t *tracer) span(merges []record.Merge) rootstate.Span {
 	var commits []string
 	for _, m := range merges {

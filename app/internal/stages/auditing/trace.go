@@ -69,7 +69,8 @@ func (e *environment) trace(ctx context.Context, r record.Apply) error {
 		err = t.check()
 	}
 	roots, rootsErr := e.takeApplied(r)
-	// The oldest ledgers do not record failed attempts, so this row may be the only trace of one.
+	// The oldest ledgers do not record failed attempts. One of those may have made changes before this empty apply, so
+	// report its changes as unknown.
 	if r.Via == record.ViaNothing && len(t.approvals) > 0 && !e.logsRunsAt(r.Timestamp) {
 		roots = nil
 	}
@@ -191,7 +192,7 @@ func (t *tracer) readMerges() []record.Merge {
 	return merges
 }
 
-// recorded is readMerges, but reports no gaps.
+// recorded returns the merge records of the applied range, like readMerges, but reports no gaps.
 func (t *tracer) recorded() []record.Merge {
 	merges, _ := t.records().Merges(t.applied())
 	return merges

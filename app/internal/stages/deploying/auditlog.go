@@ -83,7 +83,8 @@ func changesOf(t *executor.Task) (all []record.ResourceChange) {
 func (l *auditLog) end(step stepref.Ref, state *run.MemberState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// Code that has neither run nor been approved still needs its approvers in the next deployment.
+	// An empty plan counts as deployed only if it passed a gate. Code that has neither run nor been approved still needs
+	// its approvers in the next deployment.
 	reached := state.Status == run.Applied || state.Status == run.NoChanges && len(l.passed[step]) > 0
 	if reached && !step.IsGate() {
 		l.deployed = append(l.deployed, step.Member())

@@ -64,7 +64,8 @@ type Deployment struct {
 	outputs *planning.Outputs
 	plans   *planning.Incremental
 	log     *auditLog
-	// gates reads the authors when the first gate is reached. Each call adds the newer rules and revocations.
+	// gates returns what is needed to decide the deployment's gates. The first call reads who wrote its merges. Every
+	// call adds the approval rules at the branch's tip, and the revocations so far.
 	gates func() (guards.ManualGates, error)
 }
 
@@ -113,7 +114,7 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 	return d, graph.Validate(d.Components())
 }
 
-// Components returns those of the project.
+// Components returns the project's components.
 func (d *Deployment) Components() []*project.Component { return d.session.Input().Project.Components }
 
 // AppliesOnMerge reports whether merges deploy to the environment too.
@@ -188,7 +189,7 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 	return nil
 }
 
-// prepareGates sets the roots that the gates are about, each with those that it depends on.
+// prepareGates sets d.gates. upstream has each root that the gates are about, with the roots that it depends on.
 func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
 	own := sync.OnceValues(func() (guards.ManualGates, error) {
 		authors, err := recording.Deployment{

@@ -188,7 +188,7 @@ func needed(left map[string]bool, dependsOn map[string][]string, name string) bo
 	return false
 }
 
-// deployment is the pull request as it was when an entry was written.
+// deployment opens the pull request's environment at the commits from which a ledger entry was applied.
 func (e *teardown) deployment(ctx context.Context, entry pullenv.Entry) (*Deployment, error) {
 	key := [2]string{entry.Head, entry.Base}
 	if d := e.made[key]; d != nil {
@@ -275,7 +275,7 @@ func (e *teardown) destroyState(ctx context.Context, entry pullenv.Entry, step s
 		return repository.Refusef("the state of root %s is not where it was when %s was applied; run this with the settings of that time", entry.Root, project.Short(entry.Head))
 	}
 	d.session.Progress("destroying " + entry.Root)
-	// The ledger is the record of a destroy.
+	// A destroy needs no resume record, because the ledger lists the states that are left.
 	j := &job{Deployment: d, planned: set, save: func() error { return nil }, answers: map[int]guards.GateAnswer{}}
 	steps, err := j.execute(ctx, step)
 	if result, _ := j.result(steps...); err == nil && !result.OK {

@@ -92,8 +92,7 @@ func (j *job) execute(ctx context.Context, steps ...stepref.Ref) ([]finished, er
 	return all, err
 }
 
-// gatesOpen checks the gates in front of a step. In front of a rollback are only those that
-// the component passed.
+// gatesOpen checks the gates in front of a step. For a rollback step, it checks only those that the component has passed.
 func (j *job) gatesOpen(ctx context.Context, step stepref.Ref) (bool, error) {
 	for _, g := range executor.GatesBefore(step) {
 		if step.IsRollback() && !j.answers[g.Index].Approved {

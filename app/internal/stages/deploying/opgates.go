@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// usedBy signs the revocation that ends an approval which has served its run.
+// usedBy is named as the author of the revocation that ends an approval once its run has used it.
 const usedBy = "the run that used it"
 
 // gatesOpen checks a gate when the run reaches it. Before a root applies, it checks the earlier
@@ -43,7 +43,8 @@ func (r *opRun) gatesOpen(ctx context.Context, ref stepref.Ref) (bool, error) {
 	return s.job.gatesOpen(ctx, ref)
 }
 
-// roots returns those that the Op plans, for prepareGates. An Op without any has its own name.
+// roots returns the roots that the Op plans, as the keys of a map for prepareGates. If there are none, the Op's name is
+// the only key.
 func (r *opRun) roots() map[string][]string {
 	roots := map[string][]string{}
 	for _, s := range r.steps {

@@ -87,7 +87,7 @@ func (r *opRun) readPart(s *opStep) error {
 	return nil
 }
 
-// adapt makes a step's part from the plan of chant or of a warden.
+// adapt converts the JSON plan of `chant lifecycle plan`, or of a warden, into a step's part of the change set.
 func (r *opRun) adapt(s *opStep, text []byte, source string) error {
 	plan, err := digest.Decode(text)
 	if err != nil {

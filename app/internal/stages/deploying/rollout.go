@@ -184,7 +184,8 @@ func (r *rollout) runComponent(ctx context.Context, name string, planned *planni
 	return errors.Join(err, r.complete(ctx, result, steps...))
 }
 
-// leave lets a resumed run treat the components of a halted job as not started, if it changed nothing.
+// leave marks the components of a halted job as not started, if the job changed nothing, so that a resumed run does not
+// treat them as failed.
 func (r *rollout) leave(j *job, components ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -72,7 +72,7 @@ func (d *Deployment) rulesAt(ctx context.Context, commit string) (project.RuleSe
 	return rules.Rulebook[0], nil
 }
 
-// beside adds the tip's rules to some gates, if they only change which approvals count.
+// beside adds the approval rules at the branch's tip to the gates' policy, if those rules need no new plan.
 func (t *trustedTip) beside(g guards.ManualGates) guards.ManualGates {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -95,7 +95,8 @@ func (t *trustedTip) needsPlan(roots []string) string {
 	return fmt.Sprintf("the rules at %s are stricter, and %q needs a new plan; run the same command again", project.Short(t.declaration.Commit), rule)
 }
 
-// meetsTip closes the job if the tip has a rule that a step's plan was not checked by. A rollback cannot wait.
+// meetsTip reports whether a step may start under the rules at the branch's tip. If they need a new plan, it stops the
+// job at a closed gate. A rollback step may always start.
 func (j *job) meetsTip(t *executor.Task) bool {
 	why := j.tip.needsPlan(append(t.Component.Roots(), t.Member()))
 	if why == "" || t.IsRollback() {

@@ -22,7 +22,8 @@ type request struct {
 	members []string
 }
 
-// waitingRequests must be called before the check plans, because a later request may be for later drift.
+// waitingRequests returns the requested drift corrections that wait at a gate. Call it before the check plans, because a
+// later request may be for later drift.
 func (in Input) waitingRequests(ctx context.Context) (all []request, _ error) {
 	snap, err := in.Site.Ledger.Fetched(ctx)
 	if err != nil {

@@ -31,7 +31,7 @@ type survey struct {
 	upstreams map[string][]string
 }
 
-// survey returns the outcome of every member. line must contain the commits of p.
+// survey returns the outcome of every member. line is the branch's commits, and must contain those of p.
 func (in Input) survey(ctx context.Context, st *stage.Stage, p progress, line []string) (Result, error) {
 	s := &survey{Input: in, progress: p, line: line, changed: map[string]string{}, upstreams: map[string][]string{}}
 	if err := s.readChanges(ctx); err != nil {

@@ -74,8 +74,8 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 	return append(ended, lines...), nil
 }
 
-// storesOf returns the projects that store an act. The top of the ledger has each one about the whole
-// environment, even without a root project, because later workspace members read it there.
+// storesOf returns the workspace projects in whose ledger directories a freeze or unfreeze is stored. One of the whole
+// environment also goes to the top of the ledger, even without a root project, because later members read it there.
 func (e Env) storesOf(roots []string) []string {
 	if len(roots) > 0 || slices.Contains(e.Projects, "") {
 		return e.Projects

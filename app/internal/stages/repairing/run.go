@@ -151,7 +151,7 @@ func (r *runner) replace(ctx context.Context, held *lease.Lease) error {
 	return nil
 }
 
-// statusOf leaves a repair open only if an approval or an unfreeze can resume it.
+// statusOf returns a repair's status after its apply. It keeps waiting only if an approval or an unfreeze can resume it.
 func statusOf(a *applying.Apply) record.RepairStatus {
 	atGate := len(applying.ClosedGates(a)) > 0
 	unknown := slices.ContainsFunc(a.Passes().Members(), func(m *run.MemberState) bool { return m.Status == run.Unknown })
@@ -176,7 +176,8 @@ func (r *runner) addGates(a *applying.Apply) {
 	}
 }
 
-// releaseLock needs the apply credentials, so it uses a commit at which the root has applied or started to.
+// releaseLock releases a root's state lock. That needs the apply credentials, so it uses a commit that the root has
+// applied or started to apply.
 func (r *runner) releaseLock(ctx context.Context) error {
 	in := r.in
 	env, envErr := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
