@@ -137,8 +137,7 @@ func (s *server) end(sig syscall.Signal) error {
 	return errors.Join(err, s.log.Close())
 }
 
-// leftQuery counts a server's unprocessed deliveries and unfinished jobs. A sweep that is scheduled for later does not
-// count.
+// leftQuery counts a server's unprocessed deliveries and unfinished jobs.
 const leftQuery = `SELECT
 	(SELECT count(*) FROM deliveries WHERE state = 'pending') +
 	(SELECT count(*) FROM river_job WHERE state IN ('available', 'running', 'pending', 'retryable', 'scheduled'))`

@@ -58,8 +58,8 @@ func hasNothingLeft(a *Apply, covered cover.Report, now time.Time) bool {
 	return idle && !endsAtGate(a) && !a.facts().Waits(now)
 }
 
-// rely notes who gave the approvals that cover the roots of a report. It returns them in the form of Pass.Covering, to
-// be checked again before each step.
+// rely stores in the apply who gave the approvals that cover the roots of a coverage report. It returns those approvals
+// in the form of Pass.Covering, to be checked again before each step.
 func (a *Apply) rely(r cover.Report) map[string][]string {
 	covering := map[string][]string{}
 	if a.Approvers == nil {

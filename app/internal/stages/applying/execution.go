@@ -58,7 +58,7 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 
 func (ex *execution) asker() asker { return asker{ex.Stage, ex.in.Site, ex.apply} }
 
-// readLine reads the branch's mainline with the ledger as it was last fetched, so it knows the merges that were
+// readLine sets ex.line to the branch's mainline. It uses the ledger as last fetched, so it knows the merges that were
 // recorded during the apply.
 func (ex *execution) readLine(ctx context.Context) error {
 	snap, err := ex.in.Site.Ledger.Offline(ctx)

@@ -131,7 +131,7 @@ func store(a *Apply, g answer) {
 	}
 }
 
-// opened returns the approval of an open gate as [Pass.Opened], or nil. op is the apply's.
+// opened returns the approval of an open gate in the form of [Pass.Opened], or nil. op is the apply's own op.
 func (g answer) opened(op string) []Opened {
 	if g.State != applygates.Open {
 		return nil

@@ -24,7 +24,7 @@ type Overlap struct {
 	Lease *stage.SharedLease
 	// Running are the applies that hold the lease too, as they were last stored. Each has been through [HandOver].
 	Running []*Apply
-	// Ended are those that the previous apply left some roots to.
+	// Ended are the concurrent applies to which the previous apply left some of its roots.
 	Ended []*Apply
 }
 

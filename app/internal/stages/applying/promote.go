@@ -212,7 +212,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 	return err
 }
 
-// canCheck is false if the approvals of merges depend on a forge, and there is none.
+// canCheck reports whether the approvals of merges can be checked. They cannot if that needs a forge, and there is none.
 func (p *promoter) canCheck(policy guards.Policy) bool {
 	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.Commit, p.in.Member), policy.Env.Gate).Signed()
 	return p.in.Site.Forge != nil || !needsForge

@@ -153,7 +153,8 @@ func inheritAdvice(a *Apply, earlier *Apply, member string) {
 	}
 }
 
-// mayExistSentence starts with a space, or is "".
+// mayExistSentence returns a sentence that lists the resources which may exist outside a state, or "" for none. It starts
+// with a space.
 func mayExistSentence(addresses []string) string {
 	const shown = 20
 	if len(addresses) == 0 {

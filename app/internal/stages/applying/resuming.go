@@ -123,7 +123,8 @@ func holdMoved(a *Apply, member string, moved []run.InputRead) {
 	a.Before.Held[member] = moved
 }
 
-// plannedWith returns a root with the reads stored in a record.
+// plannedWith returns a stand-in for a root's earlier plan, which has only the upstream outputs that a resume record
+// lists.
 func plannedWith(reads []resume.Read) *planning.PlannedMember {
 	m := &planning.PlannedMember{}
 	for _, r := range reads {

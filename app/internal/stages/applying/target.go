@@ -31,9 +31,9 @@ type Target struct {
 	member       string
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
-	// absent accompanies an error which only means that there is no commit to apply yet.
+	// absent is set, together with an error, if there is just no commit to apply yet.
 	absent bool
-	// predates accompanies the error that the commit does not declare the environment yet.
+	// predates is set, together with an error, if the commit does not declare the environment yet.
 	predates bool
 	// tried are the commits whose apply started since the last that finished.
 	tried []string

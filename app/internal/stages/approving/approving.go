@@ -99,7 +99,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err != nil {
 			return nil, err
 		}
-		// The command line has no forge timestamp, so treat every line that arrived during this write as newer
+		// The command line has no forge timestamp, so treat every ledger record that arrived during this write as newer
 		// than the approval.
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
 			return nil, repository.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
@@ -194,7 +194,8 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	return a, nil
 }
 
-// isAtGate reports whether a line is for an act's gate and environment. An empty environment matches any.
+// isAtGate reports whether a ledger record is for the gate and environment of an approval or revocation. An empty
+// environment matches any.
 func isAtGate(l gate.Record, act gate.Act) bool {
 	inEnv := act.Env == "" || l.Environment == "" || l.Environment == act.Env
 	return l.Gate == act.Gate && inEnv

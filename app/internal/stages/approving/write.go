@@ -23,7 +23,7 @@ type preparedApproval struct {
 	approval gate.Approval
 	lines    []gate.Record // of its op
 	files    []ledger.File // the plan that it approves
-	// finish may sign the line. It is nil for an approval from the forge.
+	// finish may sign the ledger record. It is nil for an approval from the forge.
 	finish func(gate.Record) (gate.Record, error)
 }
 

@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// loadCommand binds a command step. It leaves no result behind, so after a crash it has not passed.
+// loadCommand returns a savedPlan that runs a command step. A command stores no result, so after a crash it has to run
+// again.
 func (ex *Executor) loadCommand(unit []string) savedPlan {
 	t := ex.Tasks[unit[0]]
 	return savedPlan{

@@ -65,7 +65,8 @@ func (r *ComponentResult) Add(m *run.MemberState, took time.Duration, note strin
 	case m.Status == run.Applied || m.Status == run.NoChanges:
 		step.Status = StepOK
 	case m.Status == run.Failed || m.Status == run.Unknown:
-		// A group whose state changed is a stale Terraform plan, which is an ordinary failure.
+		// Moved is never set for a group. If its state changed, Terraform rejects the stale plan, which is an ordinary
+		// failure.
 		r.Moved = m.Moved && m.Group == "" && (r.Moved || r.Status != fanout.Fail)
 		step.Status, r.Status = StepFailed, fanout.Fail
 	case r.Status == fanout.OK:

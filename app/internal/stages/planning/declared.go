@@ -107,7 +107,7 @@ func (d Declared) nameAfter(ctx context.Context, member, commit string, after *s
 	return cmp.Or(renamed[member], member), err
 }
 
-// scan returns nil for a commit without a valid project.
+// scan returns the scan of the project at a commit, or nil if that commit has no valid project.
 func (d Declared) scan(ctx context.Context, commit string) (*scanning.Scan, error) {
 	in := d.Session.in
 	if commit == in.Checkout.Commit {

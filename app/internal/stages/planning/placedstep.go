@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// placedTarget returns the target of a step, with the credentials and run directory of like. missing lists the step's
-// fields that have no value.
+// placedTarget returns the target of a step, with the credentials and run directory of the target like. missing lists the
+// step's fields that have no value.
 func placedTarget(at scanning.PlacedStep, u upstream.Values, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	values, unresolved, err := u.Resolve(at.Step(), at.Env)
 	for _, read := range unresolved {
@@ -68,7 +68,7 @@ func (p *planner) outputsFor(ctx context.Context, at scanning.PlacedStep) upstre
 	return p.outputs.forReads(ctx, steps[now], sources)
 }
 
-// listerOf returns nil for a kind that deploys no resources of its own.
+// listerOf returns the driver that lists a step's resources, or nil if its kind deploys none of its own.
 func listerOf(st *stage.Stage, step project.Step) kinds.Lister {
 	kind, err := st.Kinds.Of(step)
 	if err != nil || kind.Open == nil {

@@ -121,7 +121,7 @@ func (in PlanInput) policiesOf(root string) []engine.Check {
 	return slices.DeleteFunc(slices.Clone(in.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
 }
 
-// isEnforced is false for a policy that only warns. Such a policy must not keep a root out of a group.
+// isEnforced reports whether a policy can deny a plan. One that only warns must not keep a root out of a group.
 func isEnforced(c engine.Check) bool { return !c.Check.WarnOnly }
 
 // runPolicies runs the policies of a member that is not a root. The Terraform driver runs those of a root.

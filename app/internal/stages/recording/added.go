@@ -54,8 +54,8 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 	return toRecord(line[:count]), nil
 }
 
-// lastWithout finds the newest valid declaration on a line that lacks an environment, and its position.
-// It returns nil if the environment is as old as the declaration or the line.
+// lastWithout finds the newest commit of line whose valid declaration lacks an environment, and returns its index and
+// that declaration. The declaration is nil if the environment is as old as the declaration, or as all of line.
 func (in RecordInput) lastWithout(ctx context.Context, p guards.Policy, line []git.Commit) (int, *project.Declaration, error) {
 	for i, c := range line {
 		d, err := in.Site.Declaration(ctx, c.SHA)

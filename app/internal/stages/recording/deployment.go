@@ -39,7 +39,8 @@ type Deployment struct {
 	Warn func(text string)
 }
 
-// unknownAuthorsError closes the gates instead of failing the run.
+// unknownAuthorsError means that a deployment's authors cannot be determined. It closes the gates instead of failing the
+// run.
 type unknownAuthorsError struct{ reason string }
 
 func (e unknownAuthorsError) Error() string {
@@ -306,7 +307,7 @@ func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (a
 	return authors, nil
 }
 
-// approved returns [applygates.Deployment.Approved].
+// approved returns the merges that the deployment adds, and whose own approval is valid.
 func (r *deploymentReader) approved(ctx context.Context) (merges []record.Merge, _ error) {
 	for commit, m := range r.merges {
 		if !applygates.WhollyApproved(m) || slices.Contains(r.undone, commit) {

@@ -26,7 +26,7 @@ func (q PullQuestion) records(snap *ledger.Snapshot) history.Records {
 	return history.In(snap, q.prefix(), q.Policy.Env.Name)
 }
 
-// base returns the unapplied merges below the question's plan.
+// base returns the earlier merges that are not applied yet, and whose changes the pull request's plan therefore includes.
 func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstate.Span, error) {
 	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), applygates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
 }
@@ -154,7 +154,8 @@ func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
 	})
 }
 
-// unaskedOwners returns [report.Merge.Missing] for an included merge, given whether its approval is valid.
+// unaskedOwners returns the code owners whose approval an included merge lacks, and whom the pull request does not ask.
+// valid says whether that merge's own approval is valid.
 func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum, m record.Merge, valid bool) (needs []gate.Need, _ error) {
 	unapproved, _ := base.StillUnapproved(atGates, applygates.Unapproved(m, valid))
 	if q.Who == nil || len(m.OwnedInputs) == 0 || len(unapproved) == 0 {
@@ -192,7 +193,8 @@ func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, bas
 	return rows, unapproved, err
 }
 
-// Unreviewed returns [report.Approval.Unreviewed] for a question's plan. It does not need the forge.
+// Unreviewed returns the merges without a valid approval whose code a pull request's plan would run, for
+// [report.Approval.Unreviewed]. It does not need the forge.
 func Unreviewed(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) ([]report.Unreviewed, error) {
 	base, err := q.base(ctx, snap)
 	if err != nil {

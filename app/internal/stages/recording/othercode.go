@@ -74,7 +74,8 @@ func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, fi
 	return votes[0].Side, reliesOn, nil
 }
 
-// byPull looks for an approval of change on the pull request of later, which may be change itself.
+// byPull looks for an approval that covers the merge change, on the pull request of the merge later. The two may be the
+// same.
 func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	m := later.Merge
 	if m == nil || m.Approved == nil || m.ApprovedSources[member] == "" {
@@ -108,7 +109,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	return side, reliesOn, nil
 }
 
-// byGreenGate looks for an approval of change at the gates of the commit later.
+// byGreenGate looks for an approval that covers the merge change, at the gates of the merge later.
 func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
 	if err != nil {

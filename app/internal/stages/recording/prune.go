@@ -49,7 +49,7 @@ func PruneGreenTags(ctx context.Context, st *stage.Stage, site *repository.Site,
 	if err != nil || d.GreenTagRetention() == 0 || d.Green.Branch != branch {
 		return 0, nil //nolint:nilerr // an invalid declaration has no setting
 	}
-	// Whole days, so that there is at most one round of pushes a day.
+	// Round the cutoff to whole days, so that tags are deleted at most once a day.
 	tags, err := recordPrunable(ctx, st, site, branch, tip, st.Now().Add(-d.GreenTagRetention()).Truncate(24*time.Hour))
 	if err != nil || len(tags) == 0 {
 		return 0, err

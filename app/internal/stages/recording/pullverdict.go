@@ -137,7 +137,8 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}
 	fresh := q.Plan.side().AssumingUnhidden(v.approved) // the apply compares the hidden text
-	// The apply does not know what was below this plan, so a waiver by one of those authors is refused here.
+	// The apply does not know which earlier merges this plan included, so a waiver by one of their authors is refused
+	// here.
 	if q.beforePolicies && !slices.ContainsFunc(own.Missing, func(n gate.Need) bool { return n.Denied && n.NotBy != "" }) {
 		fresh = fresh.WithoutDenials()
 	}
@@ -218,7 +219,8 @@ func onlyPinned(_ string, all []terraform.Download) []terraform.Download {
 	return terraform.OnlyPinned(all)
 }
 
-// atApprovedHead gives a plan the sources that the approved head has, or none.
+// atApprovedHead returns a plan with the source hashes that its members have at the approved head. It has none if those
+// are unknown, or if the environment's vars have changed.
 func (t *tracer) atApprovedHead(ctx context.Context, plan cover.Side) (cover.Side, error) {
 	side := cover.Side{Doc: plan.Doc, Evidence: plan.Evidence}
 	if err := t.load(ctx); err != nil {
@@ -283,7 +285,8 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 		}
 		return a
 	case v.ByDigest.Satisfied && q.cannotBeStored(snap, v.query.Digest):
-		// Approving again cannot help, and blockMerge must be able to open.
+		// The plan cannot be stored, so approving again would not help. Accept the approval of its digest, or blockMerge
+		// would block the pull request forever.
 		v.facts.Pull = nil
 		v.facts.Owners.ByMember = false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))

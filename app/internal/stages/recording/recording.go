@@ -169,8 +169,8 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
-	// Check for a hold first. Once it has ended, the reviews and ledger lines that are read below are sure to include what
-	// ended it.
+	// First check whether an unread comment or review holds this record back. Once it has been read, the reviews and
+	// ledger records that are loaded below are sure to include its effect.
 	if err := r.readHold(ctx); err != nil {
 		return nil, err
 	}

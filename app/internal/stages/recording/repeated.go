@@ -16,8 +16,8 @@ import (
 // span selects the members whose inputs differ between two commits.
 type span struct{ from, to string }
 
-// addRepeated widens the drafts to the members in which the pull request makes an edit that the branch already has. The
-// merge does not change them, but the approved plan shows their unapplied changes.
+// addRepeated adds to the draft records the members in which the pull request makes an edit that the branch already has.
+// The merge does not change them, but the approved plan shows their unapplied changes.
 func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
 	own, repeats, err := r.ownSpan(ctx)
 	if err != nil || !repeats {

@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// reverts returns [record.Merge.Reverts] for the question's plan, which is that of a merge onto base.
+// reverts returns, by root, the earlier merge whose edits the pull request undoes exactly, before they have run. base has
+// the unapplied merges that it is merged onto.
 func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span, merge func() (record.Merge, error)) (map[string]string, error) {
 	candidates, err := q.revertible(ctx, snap, base)
 	if err != nil || len(candidates) == 0 {

@@ -62,7 +62,7 @@ func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comme
 	return shown, nil
 }
 
-// NoteAmong returns an environment's separate note; see OnlyWith.
+// NoteAmong returns chant's separate note for an environment, or the zero Comment unless there is exactly one.
 func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, projectName string) (forges.Comment, error) {
 	return OnlyWith(ctx, s, comments, project.NoteMarker(env, projectName))
 }

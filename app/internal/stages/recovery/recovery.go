@@ -240,7 +240,7 @@ func membersOf(proj project.Project) []string {
 	return names
 }
 
-// LockOn returns the lock on a member or on one that it reads.
+// LockOn returns an error if an interrupted apply has locked a member, or a root whose outputs it reads.
 func LockOn(o guards.Locked, proj project.Project, name string, m *planning.PlannedMember) error {
 	if why := o.Of(name); why != nil {
 		return why

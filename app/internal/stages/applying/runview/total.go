@@ -80,7 +80,8 @@ func finishedPlans(a *applying.Apply) (plans []applying.AppliedPlan, omits bool)
 	return plans, omits
 }
 
-// replacesEntry is false for a resource that the root has left alone. Its entry shows that its provisioners did not run.
+// replacesEntry reports whether what a root has applied takes the place of an entry in the report. An unchanged resource
+// that the root left alone keeps its entry, which shows that its provisioners did not run.
 func replacesEntry(p applying.AppliedPlan, e changeset.Entry) bool {
 	return changes.Changing(e) || slices.ContainsFunc(p.Entries, func(own changeset.Entry) bool { return own.Address == e.Address })
 }

@@ -91,7 +91,7 @@ func (h *History) lineSince(ctx context.Context, commit string) ([]git.Commit, *
 	return line, snap, err
 }
 
-// CheckoutAt returns nil for a commit that is missing or has no valid declaration.
+// CheckoutAt returns a cached checkout of a commit, or nil if the commit is missing or has no valid declaration.
 func (h *History) CheckoutAt(ctx context.Context, commit string) (*repository.Checkout, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

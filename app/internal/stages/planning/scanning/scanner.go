@@ -41,7 +41,7 @@ func (sc *Scanner) Cached(commit string) (_ *Scan, tried bool) {
 	return s, tried
 }
 
-// AnchorsAt returns the AnchorOf each root of a commit. It is safe for concurrent use.
+// AnchorsAt returns the paths that identify the roots of a commit; see AnchorOf. It is safe for concurrent use.
 func (sc *Scanner) AnchorsAt(ctx context.Context, commit string) (_ map[string]bool, err error) {
 	sc.anchorsMu.Lock()
 	defer sc.anchorsMu.Unlock()

@@ -27,7 +27,7 @@ type Removal struct {
 	Readers []string
 }
 
-// RemovalOf returns nil for a step that is still declared.
+// RemovalOf returns the removal that a step carries out, or nil for a step that is still declared.
 func (s *Scope) RemovalOf(ref stepref.Ref) *Removal {
 	if r := s.Removals[ref.Member()]; r != nil && !ref.IsGate() && r.Component == ref.Component.Name {
 		return r
