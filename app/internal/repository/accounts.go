@@ -56,7 +56,7 @@ func WithOtherNames(ctx context.Context, s *Client, names []string) ([]string, e
 	return known.WithOtherNames(names), err
 }
 
-// FindAccounts adds to found the accounts of those authors that neither it nor the ledger has yet.
+// FindAccounts adds to the list found the forge accounts of those authors that neither that list nor the ledger has yet.
 func FindAccounts(ctx context.Context, s *Client, found record.Accounts, authors []string) (record.Accounts, error) {
 	if s.Forge == nil {
 		return found, nil

@@ -36,8 +36,8 @@ func confirmation(key []byte, member string, r gate.Record) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// ReadConfirmed returns [gate.Facts.Confirmed] for the candidate approvals and waivers. It is nil where a CI job
-// decides the gate, so that the server's comments agree with what the job will do.
+// ReadConfirmed returns a function that reports whether the server has itself confirmed an approval or a waiver, for
+// [gate.Facts.Confirmed]. It is nil where a CI job decides the gate, so that the server's comments agree with that job.
 func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
 	s := a.site
 	confirmOlder := s.wasAccepted
@@ -75,8 +75,8 @@ func (s *Site) wasAccepted(ctx context.Context, member string, r gate.Record) (b
 	return s.hadLine(ctx, accepted, member, r)
 }
 
-// olderOnForge is wasAccepted under central rules. It confirms only what the pull request still shows. A review does
-// not name its plan, so it confirms no line that was added after the first central rule took effect.
+// olderOnForge is wasAccepted under central rules. It confirms only an approval that the pull request still shows. A
+// review does not name its plan, so it confirms no ledger record that was added after the first central rule took effect.
 func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
 	if !ofPull || s.Forge == nil || s.server.Scans == nil {
@@ -112,7 +112,7 @@ func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) 
 	return s.hadLine(ctx, scan.Accepted, member, r)
 }
 
-// hadLine reports whether a commit of the ledger already had a line of a gate file.
+// hadLine reports whether a commit of the ledger already had a gate record.
 func (s *Site) hadLine(ctx context.Context, commit, member string, r gate.Record) (bool, error) {
 	if commit == "" || lacks(ctx, s, commit+"^{commit}") {
 		return false, nil

@@ -83,8 +83,8 @@ func (m Mainline) Whole(ctx context.Context, tip string) ([]git.Commit, error) {
 	return m.correct(ctx, line, git.Walk{})
 }
 
-// Walk is [git.Clone.FirstParents] along the mainline, by w.Stop and w.Max. The Parent of each
-// commit is the one that the branch was at.
+// Walk is [git.Clone.FirstParents] along the mainline, limited by w.Stop and w.Max. The Parent of each commit is the one
+// that the branch pointed to before it.
 func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commit, error) {
 	line, err := m.client.Clone.FirstParents(ctx, tip, w)
 	if err != nil {
@@ -107,7 +107,7 @@ func (m Mainline) Recent(ctx context.Context, tip string, since time.Time) ([]gi
 	return m.correct(ctx, line, w)
 }
 
-// correct returns line, a list of first parents, or the mainline for w if that differs.
+// correct returns the mainline within the limits of w. That is usually just line, git's first parents.
 func (m Mainline) correct(ctx context.Context, line []git.Commit, w git.Walk) ([]git.Commit, error) {
 	if len(m.envs) == 0 || mergesIn(line) == 0 {
 		return line, nil
@@ -179,7 +179,7 @@ type route struct {
 	below string
 }
 
-// parentOf returns the commit below a run.
+// parentOf returns the mainline commit just before one of the route's runs of first parents.
 func (r route) parentOf(run int) string {
 	if run+1 < len(r.runs) {
 		return r.runs[run+1].Top
@@ -264,7 +264,7 @@ func mergesIn(line []git.Commit) (n int) {
 	return n
 }
 
-// marksTo is [Mainline.marks] for a line that must reach stop, unless that is empty.
+// marksTo is [Mainline.marks], and also marks stop, unless it is empty, as the commit that the mainline must reach.
 func (m Mainline) marksTo(stop string) (map[string]lineage.Mark, error) {
 	marks, err := m.marks()
 	if err == nil && stop != "" {

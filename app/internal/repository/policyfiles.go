@@ -68,8 +68,8 @@ func readLinked(ctx context.Context, clone *git.Clone, commit, name string) ([]b
 	return data, found, err
 }
 
-// contentOf returns project.Check.Content. It accepts an unusable link, which WritePolicy reports, so that a pull
-// request can repair it.
+// contentOf identifies a policy's files by their git object IDs, for project.Check.Content. It accepts an unusable link,
+// which WritePolicy reports, so that a pull request can repair it.
 func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) {
 	links, err := commitTree(ctx, s.Clone, c.Commit).Links(c.Paths())
 	if _, unusable := errors.AsType[project.Problems](err); err != nil && !unusable {

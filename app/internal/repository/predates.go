@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Predates reports whether a commit is from before an environment was declared, for any branch. An invalid
-// declaration may have the environment.
+// Predates reports whether a commit is from before an environment was declared, for any branch. It is false for an
+// invalid declaration, which may have the environment.
 func Predates(ctx context.Context, s *Client, commit, env string) (bool, error) {
 	d, err := s.Declaration(ctx, commit)
 	switch {

@@ -180,7 +180,8 @@ func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
 // ByRoot reports whether an owner rule or policy depends on which roots a planned commit has.
 func (r Rules) ByRoot() bool { return slices.ContainsFunc(r.Rulebook, project.RuleSet.ByRoot) }
 
-// Planned returns the RuleSet of a commit with its roots, to compare with r. "" means the commit that declared r.
+// Planned returns the policies and owner rules of a commit, with its roots, to compare with r. An empty commit means the
+// one that declared r.
 func (r Rules) Planned(ctx context.Context, commit string) (set project.RuleSet, err error) {
 	if len(r.Rulebook) == 0 {
 		return set, nil

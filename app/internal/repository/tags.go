@@ -41,7 +41,7 @@ func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, er
 	return last, err
 }
 
-// CountOne reads the tags of one commit, to tell whether it is green on a line.
+// CountOne reads the tags of one commit, to tell whether it is green. line is the branch's commits, newest first.
 func CountOne(ctx context.Context, s *Site, line []git.Commit, commit string) (green.Counting, error) {
 	tags, err := TagsOf(ctx, s, commit)
 	return green.Count(tags, SHAs(line[:IndexOf(line, commit)+1])), err

@@ -6,10 +6,11 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Reuse says which reads of the cloud the plans of a job may use in place of their own. The zero value allows none.
+// Reuse says which cached results of reading the cloud a job's plans may use, instead of reading it again. The zero value
+// allows none.
 type Reuse struct {
 	Accepts engine.Reads `json:"accepts,omitempty"`
-	// Fork is the number of a pull request from a fork, which shares nothing with others.
+	// Fork is the number of a pull request from a fork, which shares no cached reads with others.
 	Fork int `json:"fork,omitempty"`
 }
 

@@ -20,7 +20,7 @@ func (r *Redactor) Line(line string) (text string, shown bool) {
 	if strings.Contains(line, "PRIVATE KEY-----") {
 		r.inKey = strings.LastIndex(line, "-----BEGIN ") > strings.LastIndex(line, "-----END ")
 	}
-	// A successful apply ends with every output, also those that no note shows.
+	// A successful apply prints every output at its end, also those that no note shows, so hide that section.
 	r.inOutputs = r.inOutputs || line == "Outputs:"
 	if hidden || r.inOutputs {
 		return "", false

@@ -11,7 +11,7 @@ import (
 // tailSize is how much of a log's end is always stored, because errors come last.
 const tailSize = 32 << 10
 
-// step is one open log. Only flush uses the fields from redactor on.
+// step is the open log of one step. Only flush uses redactor and the fields after it.
 type step struct {
 	recorder *Recorder
 	limit    int
@@ -47,7 +47,8 @@ func (s *step) takePending() {
 	s.unsaved = s.unsaved || closed || text.Len() > 0
 }
 
-// add appends to the tail. What leaves the tail goes to the head until that is full.
+// add appends text to the log's tail. What no longer fits there moves to its head until that is full, and is then
+// dropped.
 func (s *step) add(text string) {
 	all := s.row.Tail + text
 	start := max(0, len(all)-tailSize)

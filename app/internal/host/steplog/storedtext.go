@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// textLife outlasts the plan that a stored text belongs to.
+	// textLife is how long a text plan is cached, which is longer than the plan that it belongs to.
 	textLife = time.Hour
 	// textPatience is how long a reused plan waits for its text, which may not be rendered yet.
 	textPatience = 2 * maxDelay

@@ -140,7 +140,7 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 	if own, err := q.byChant(ctx); err != nil || own {
 		return answer{rule: string(note.NoPermission), reply: "Refused: chant's own account cannot " + string(q.cmd.Verb) + "."}, err
 	}
-	// The ledger takes one approval for each URL, and one freeze for each Ref.
+	// Each press needs its own ID, because the ledger takes only one approval for each URL, and one freeze for each Ref.
 	id := q.NewID()
 	q.comment.URL = q.Pages + p.URL + "#" + string(q.cmd.Verb) + "-" + id
 	q.comment.Ref.Kind = engine.CommentKind("button-" + id)

@@ -26,7 +26,8 @@ type unfinished struct {
 	roots []string
 }
 
-// findUnfinished returns nothing unless the request is on a merged pull request.
+// findUnfinished returns what a merged pull request has yet to apply in each place. It returns nothing if the pull
+// request is not merged, or no environment applies by root.
 func (c *canceller) findUnfinished(ctx context.Context) (all []unfinished, _ error) {
 	places := c.OfServer(c.places)
 	if c.change.State != engine.Merged || !slices.ContainsFunc(places, func(at place) bool { return at.Env.ByRoot }) {
@@ -91,7 +92,7 @@ func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter,
 		}
 		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, c.principal, gate.Timestamp(c.Now())) }
 		holdErr := repository.EditHolds(ctx, c.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
-		// In this order, a step either is running by now or finds the hold.
+		// The hold is written first, so each step is either running by now, and is interrupted, or will find the hold.
 		continuing, err := c.interrupt(ctx, which, u)
 		if err := errors.Join(holdErr, err); err != nil {
 			return answer{}, err

@@ -41,7 +41,8 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 		return nil, err
 	}
 	then := current
-	// A whole line on an open pull request names the changes and the code, so it need not depend on two clocks.
+	// On an open pull request, an approve command with --sources identifies both the changes and the code. Only a shorter
+	// one needs the time of the comment, which comes from another clock, to find its plan.
 	shortLine := q.comment.Ref.ID != 0 && q.cmd.Sources == ""
 	if q.readAfterMerge() || shortLine {
 		nextSecond := repository.CommentTime(q.comment).Add(time.Second)
@@ -50,8 +51,8 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 	return datePlans(current, then, q.readAfterMerge()), err
 }
 
-// datePlans sets the time of each current plan that was not among then, the plans shown when the comment was posted. If
-// merged is set, the plans that they replaced come first.
+// datePlans returns the current plans, and sets since for each that is not among then, the plans shown when the comment
+// was posted. If merged is set, the plans of then that were replaced come first.
 func datePlans(current, then []hosting.Plan, merged bool) (plans []datedPlan) {
 	for _, p := range then {
 		if merged && !hasSameLine(current, p) {

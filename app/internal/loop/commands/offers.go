@@ -151,7 +151,7 @@ func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[repor
 	all := map[report.Line]gateProgress{}
 	for i, g := range closed {
 		var now gate.Verdict
-		// Each waiting root has a gate, and nobody has acted at most of them.
+		// Each waiting root has a gate, and most have no approval yet, so do not decide all of them again.
 		acted := slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() && l.Gate == g.Name })
 		if acted || i == 0 || g.Op != a.Report.Op {
 			now, err = applying.VerdictNow(ctx, q.Stage, q.client, snap, a, g)

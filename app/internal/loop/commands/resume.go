@@ -147,7 +147,8 @@ func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, 
 	return rootstate.Resumption{}, nil
 }
 
-// runningHere returns nothing for a place whose applies are jobs, because those are not stored.
+// runningHere returns the applies that this server is running in a place. Those of CI jobs are not stored, so it returns
+// none there.
 func (rs *resumer) runningHere(ctx context.Context, at place) ([]hosting.Run, error) {
 	if rs.ByJob(at) {
 		return nil, nil

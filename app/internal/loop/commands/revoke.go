@@ -105,8 +105,8 @@ func (f *revocationFinder) revocation(member, op, gateName, env string) approvin
 	return approving.Revocation{Prefix: project.LedgerPrefix(member), Act: f.act(op, gateName, env)}
 }
 
-// pullRevocations returns those for the pull request's own gates, whether they have a plan, are only declared, or have an
-// approval on the ledger.
+// pullRevocations returns the revocations for the pull request's own gates, whether they have a plan, are only declared,
+// or have an approval on the ledger.
 func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	plans, err := f.Store.Planned(ctx, f.client.Repo, f.change.Number, f.change.Head, f.branch)
 	for _, p := range plans {
@@ -132,7 +132,8 @@ func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Sna
 	return out, errors.Join(err, listErr)
 }
 
-// applyRevocations returns those for the branch's newest applies, in each place that is declared or has records.
+// applyRevocations returns the revocations for the branch's newest applies, in each place that is declared or has
+// records.
 func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	places := slices.Clone(f.places)
 	members, err := ledgerDirs(snap, "_members")
@@ -152,7 +153,7 @@ func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Sn
 	return out, err
 }
 
-// runRevocations returns those for the gates that the newest run, or a running one, waits at or has passed.
+// runRevocations returns the revocations for the gates that the newest run, or a running one, waits at or has passed.
 func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
 	run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
 	if err != nil || !found || run.Apply.Branch != f.branch {
@@ -178,7 +179,8 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 	return out, err
 }
 
-// jobRevocations returns those for the commits that CI jobs have yet to apply, and for the commit of the last job.
+// jobRevocations returns the revocations for the commits that CI jobs have yet to apply, and for the commit of the last
+// job.
 func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
 	run, err := gather.DispatchFact(at).Load(ctx, f.Facts, f.client.Repo)
 	var commits []string
@@ -194,7 +196,7 @@ func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declare
 	return out, errors.Join(err, linesErr)
 }
 
-// greenRevocations returns those for every gate that the ledger has for some commits.
+// greenRevocations returns the revocations for every gate that the ledger has for some commits.
 func (f *revocationFinder) greenRevocations(ctx context.Context, at place, commits []string) (out []approving.Revocation, _ error) {
 	for _, commit := range commits {
 		lines, err := gather.GreenLines(ctx, f.client, at, commit)
@@ -218,8 +220,8 @@ func ledgerDirs(snap *ledger.Snapshot, dir string) (names []string, err error) {
 	return names, err
 }
 
-// repairRevocations returns those for the repair that a command names, and for the repairs that were requested on its pull
-// request.
+// repairRevocations returns the revocations for the repair that a command names, and for the repairs that were requested
+// on its pull request.
 func (f *revocationFinder) repairRevocations(ctx context.Context, namedOp string) (out []approving.Revocation, _ error) {
 	var ops []string
 	if project.RepairOf(namedOp) > 0 {

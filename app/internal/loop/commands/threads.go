@@ -171,7 +171,8 @@ func (t thread) runNew(ctx context.Context, q *request) error {
 	q.comment = current
 	parsed := parse(t.client, current, q.self)
 	commands, err := t.unhandled(ctx, q, commandsOf(parsed))
-	// A read can lag behind the list. What stops an apply must not wait for the next job.
+	// The forge may list a comment before it returns it by ID. Run the commands that stop an apply anyway, because they
+	// must not wait for the next job.
 	commands = slices.DeleteFunc(commands, func(cmd command.Command) bool { return missing && !isStop(cmd) })
 	for i := 0; i < len(commands) && err == nil; i++ {
 		var a answer

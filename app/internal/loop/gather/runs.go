@@ -79,7 +79,8 @@ func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run
 	return v
 }
 
-// withoutUntouched leaves out the merges that had nothing to approve here, unless they are all. g may be nil.
+// withoutUntouched returns g without the merges that change nothing in this environment, unless none would be left. g may
+// be nil.
 func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
 	rest := *cmp.Or(g, &report.Green{})
 	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool { return runview.Untouched(a, row.Commit) })

@@ -56,7 +56,7 @@ func (r Reader) boundOfHead(ctx context.Context, client *repository.Client, chan
 	return b, err
 }
 
-// NeedsPlan reports whether a request is still unanswered in the reconciler's environments.
+// NeedsPlan reports whether a requested plan has yet to be made, in OnlyEnv if that is set.
 func (r Reader) NeedsPlan(ctx context.Context, client *repository.Client, change engine.Change, tip string, request hosting.PlanRequest) (bool, error) {
 	plans, unplanned, err := r.PlansOf(ctx, client, change, tip)
 	if r.OnlyEnv == "" {

@@ -134,7 +134,8 @@ func readPast(ctx context.Context, client *repository.Client, at place, m record
 	return past, err
 }
 
-// approvedEntries returns nothing if the plan cannot be read, because a note is still true without its values.
+// approvedEntries returns the entries of a merge's approved plan. It returns nil if the plan cannot be read, because a
+// note is still true without their values.
 func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[report.Part]changeset.Entry {
 	if m.Approved == nil {
 		return nil

@@ -65,7 +65,7 @@ func (r Reader) HeldStatus(ctx context.Context, client *repository.Client, chang
 		Of        string `json:"of"`
 		Untouched bool   `json:"untouched"`
 	}
-	// It needs a checkout, so its result is stored.
+	// Finding out whether a plan would select nothing needs a checkout, so the result is stored.
 	fact := hosting.PullFact[check]("untouched", change.Number)
 	commits := PlanningKey(change) + " " + tip
 	last, err := fact.Load(ctx, r.Facts, client.Repo)
@@ -150,7 +150,8 @@ func (r Reader) OutsideChant(ctx context.Context, client *repository.Client, cha
 	return !adds, err
 }
 
-// addsDeclaration is false for a head that only has the declaration that its base branch has since removed.
+// addsDeclaration reports whether a pull request adds a declaration. It is false if the head only still has one that its
+// base branch has since removed.
 func addsDeclaration(ctx context.Context, client *repository.Client, change engine.Change, tip string) (bool, error) {
 	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return false, err

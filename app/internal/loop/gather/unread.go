@@ -107,7 +107,7 @@ func approvalUnrecorded(ctx context.Context, client *repository.Client, at place
 	return m == nil || recording.ReviewedLate(snap, m), err
 }
 
-// heldUnread is HeldUnread, or the hold of the records if the merge waits for its own.
+// heldUnread returns the unread comment or review that holds back a merge's apply, or its record if that is still due.
 func (m *merge) heldUnread(ctx context.Context) (mergestatus.Wait, error) {
 	wait, err := m.HeldUnread(ctx, m.client, m.at)
 	if err != nil || wait.Reason != "" || !m.facts.Progress.RecordDue {

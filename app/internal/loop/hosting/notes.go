@@ -172,6 +172,6 @@ func ForgetDeleted(ctx context.Context, p *Poster, client *repository.Client, nu
 	if _, err := client.Forge.FindNote(ctx, client.Repo, number, marker); !errors.Is(err, forges.ErrNotFound) {
 		return false, err
 	}
-	// With its ID, the next write edits the note if a read only lagged.
+	// Keep the note's ID, so that the next write edits the note if it still exists and the forge only lagged.
 	return true, p.Posts.SavePost(ctx, client.Repo, target, Post{RemoteID: post.RemoteID})
 }

@@ -99,7 +99,7 @@ func (p *Poster) Status(ctx context.Context, client *repository.Client, sha stri
 	hash := PostHash(string(s.State), s.Description, s.TargetURL)
 	s.Context = note.Context(s.Context)
 	if client.Pipeline != 0 && s.State != forges.StatusSuccess {
-		// Only a status in the current head pipeline blocks the merge.
+		// GitLab blocks a merge only for a status in the current head pipeline, so set it again for each new one.
 		hash = fmt.Sprintf("%s@%d", hash, client.Pipeline)
 	}
 	last, found, err := p.Posts.Post(ctx, client.Repo, target)

@@ -209,13 +209,14 @@ func (w Writer) afterNote(ctx context.Context, client *repository.Client, change
 	return err
 }
 
-// NoteShows reads the note on the forge: it may have been rejected or deleted.
+// NoteShows reports whether the note on the forge shows a view's plan. It asks the forge, because the note may have been
+// rejected or deleted.
 func (w Writer) NoteShows(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
 	body, err := w.postedNote(ctx, client, number, v.At)
 	return shows(body, v), err
 }
 
-// postedNote returns "" if there is none.
+// postedNote returns the text of a place's note on the forge, or "" if there is none.
 func (w Writer) postedNote(ctx context.Context, client *repository.Client, number int, at place) (string, error) {
 	current, err := client.Forge.FindNote(ctx, client.Repo, number, w.NoteMarker(at))
 	if errors.Is(err, forges.ErrNotFound) {

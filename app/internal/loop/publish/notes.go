@@ -119,7 +119,8 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 			return err
 		}
 	}
-	// A view without a plan or run only corrects a note, and leaves a final one whose run has been deleted.
+	// A view without a plan or a run never creates a note. It only corrects an existing one, unless that shows a final
+	// result whose run has since been deleted.
 	if v.Plan.ID == 0 && v.RunID == 0 && !v.MustNote {
 		written, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
 		if err != nil || !written || v.IsSettled(before) {

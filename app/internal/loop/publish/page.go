@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// pageLimit bounds the note on a pull request's page, in code points. The page of each plan has any rest.
+// pageLimit bounds the note on a pull request's page, in code points. What does not fit is still on the page of each
+// plan.
 const pageLimit = 1_000_000
 
 // savePage stores the pull request's page, in either form of its notes.

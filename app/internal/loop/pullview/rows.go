@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// isDeclared is false for the placeholder that is shown while the declaration is missing or cannot be read.
+// isDeclared reports whether the view is of a declared environment. It is false for a former one, and for the placeholder
+// that is shown while the declaration is missing or cannot be read.
 func (v View) isDeclared() bool { return v.At.Env.DeclaredAt != "" && !v.Former }
 
 // FormOf returns whether a pull request's notes and statuses are combined for all environments. Without a declaration, it

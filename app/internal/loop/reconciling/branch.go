@@ -125,7 +125,7 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 		}
 		for _, c := range line {
 			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA)
-			// A tip that is still being retried is left to Unplanned.
+			// The method Unplanned sets the status of a tip whose plan is still being retried.
 			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
 				var inRun bool
 				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA)

@@ -51,12 +51,12 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		return true, err
 	}
 	again := r.write().ResolveShown(ctx, client, change, views)
-	// No event tells that the ledger was accepted, so the sweep must return.
+	// No event tells that an operator has accepted the ledger, so the sweep must check an unconfirmed result again.
 	again = again || slices.ContainsFunc(views, func(v pullview.View) bool { return v.Standing.Unconfirmed })
 	waits := slices.ContainsFunc(views, func(v pullview.View) bool { return !v.Done })
 	if !waits && !waited {
 		return again, nil
 	}
-	// The branch shows the standing on the merge's commit, and notices if the facts have changed meanwhile.
+	// Reconcile the branch too. It sets the status of the merge commit, and notices if the facts have changed meanwhile.
 	return waits || again, r.Queue.Raise(ctx, client.Repo, hosting.BranchOf(change.BaseBranch))
 }

@@ -126,7 +126,7 @@ func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, req
 	change := &read.change
 	err = concurrently(
 		func() (err error) { *change, err = client.Forge.Change(ctx, client.Repo, request.Number); return err },
-		// Both are fetched again if this fails.
+		// These two only prefetch. If one fails, it is repeated later and reports its error then.
 		func() error { _ = client.FetchBranch(ctx, request.BaseBranch); return nil },
 		func() error { _ = client.FetchHead(ctx, request.Number, request.Head); return nil },
 	)

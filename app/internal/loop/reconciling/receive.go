@@ -81,7 +81,8 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 	return "", errors.New("an event of an unknown type")
 }
 
-// posted queues a comment. A review also raises its pull request, because who may approve can depend on it.
+// posted queues the reading of a comment. A review also has its pull request reconciled, because who may approve can
+// depend on it.
 func (r *Receiver) posted(ctx context.Context, e engine.CommandPosted) (string, error) {
 	if err := r.Commands.QueueCommand(ctx, e.Repo, e.Comment); err != nil {
 		return "", err
@@ -92,7 +93,8 @@ func (r *Receiver) posted(ctx context.Context, e engine.CommandPosted) (string, 
 	return "reads the review and reconciles the pull request", r.raiseReviewed(ctx, e.Repo, e.Comment.Number)
 }
 
-// reviewed also queues the unread comments if the webhook does not name those of the review.
+// reviewed has a pull request reconciled after a review. It also queues a search for new comments if the webhook does not
+// name those of the review.
 func (r *Receiver) reviewed(ctx context.Context, e engine.ReviewChanged) (string, error) {
 	outcome := "reconciles the pull request"
 	if e.Unnamed {
@@ -111,7 +113,8 @@ func (r *Receiver) raiseReviewed(ctx context.Context, repo engine.Repo, number i
 	return r.Subjects.Raise(ctx, repo, hosting.PullOf(number))
 }
 
-// closed also raises the base branch of a merge, as the forge names it. The payload may be outdated.
+// closed has a closed pull request reconciled, and its base branch if it was merged. It asks the forge for that branch,
+// because the webhook may be outdated.
 func (r *Receiver) closed(ctx context.Context, forge forges.Forge, e engine.ChangeClosed) error {
 	if err := r.Subjects.Raise(ctx, e.Repo, hosting.PullOf(e.Number)); err != nil {
 		return err

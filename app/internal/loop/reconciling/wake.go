@@ -46,7 +46,8 @@ type waker struct {
 	last, now branchMark
 }
 
-// wakePulls does nothing for a branch that has never deployed.
+// wakePulls reconciles the pull requests whose facts have changed since a branch was last checked. It does nothing for a
+// branch that has never had an environment.
 func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, branch, tip string, places []place) error {
 	last, err := branchMarkFact(branch).Load(ctx, r.Facts, client.Repo)
 	if err != nil || len(places) == 0 && last.Facts == "" {

@@ -45,7 +45,7 @@ func cursorOf(k key) string {
 	return base64.RawURLEncoding.EncodeToString([]byte(strings.Join(k, "\x00")))
 }
 
-// parseCursor returns nil unless the route at path could have made the cursor.
+// parseCursor decodes a cursor into a key. It returns nil unless the route at path could have made the cursor.
 func parseCursor(path, cursor string) key {
 	text, err := base64.RawURLEncoding.DecodeString(cursor)
 	k := key(strings.Split(string(text), "\x00"))
@@ -55,7 +55,7 @@ func parseCursor(path, cursor string) key {
 	return k
 }
 
-// runID returns 0 unless k is the key of a run.
+// runID returns the ID in the key of a run, or 0 for any other key.
 func (k key) runID() int64 {
 	if len(k) != 1 {
 		return 0

@@ -65,7 +65,7 @@ type PullEnv struct {
 	URL        string       `json:"url,omitempty"`
 }
 
-// PullChanges also counts the resources that enter or leave the state.
+// PullChanges is Changes, with counts of the resources that are imported into the state or removed from it.
 type PullChanges struct {
 	Changes
 

@@ -20,7 +20,7 @@ func FromSetup(c *config.Config, e config.Credentials) bool {
 	return e.Name == "" && slices.ContainsFunc(c.StoredKeys(), func(key string) bool {
 		name, isEntry := strings.CutPrefix(key, "credentials of ")
 		name, inEnv := strings.CutSuffix(name, " in "+e.Env)
-		// With several forges, the entry has the host and the key does not.
+		// With several forges, the entry's repository starts with its host, but the stored key's does not.
 		_, withoutHost, _ := strings.Cut(e.Repository, "/")
 		return isEntry && inEnv && (name == e.Repository || name == withoutHost)
 	})

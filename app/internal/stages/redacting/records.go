@@ -19,7 +19,7 @@ type Record struct {
 	By      string `json:"by"`
 	Reason  string `json:"reason"`
 	At      string `json:"at"`
-	// Commit has the signers file that lists the key.
+	// Commit is the commit whose signers file lists the key that signed the record.
 	Commit string   `json:"commit,omitempty"`
 	Files  []string `json:"files"`
 	// Plans has the hash of each redacted plan file whose original matched its digest.
@@ -33,7 +33,8 @@ func pathOf(number int) string { return fmt.Sprintf("%s/%d.json", ledger.Redacti
 
 func hashOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
 
-// payload leaves out the reason and the files, from which a later redaction may remove a value.
+// payload returns the bytes to sign. They leave out the reason and the files, from which a later redaction may remove a
+// value.
 func (r Record) payload() []byte {
 	return fmt.Appendf(nil, "chant-redaction 1 %d %q %q %q %q %q", r.Number, r.By, r.At, r.Commit, r.Plans, r.Findings) // maps print sorted
 }
