@@ -41,7 +41,7 @@ const (
 	maxKeys    = 3
 )
 
-// readKeys returns none if there are none yet.
+// readKeys returns the decrypted signing keys, or nil before the first are created.
 func (i *Issuer) readKeys(ctx context.Context) (keys []jose.JSONWebKey, _ error) {
 	data, err := store.NewSettings(i.DB).Get(ctx, keysRow)
 	if errors.Is(err, store.ErrNotFound) {

@@ -49,7 +49,8 @@ func (i *Issuer) Login(ctx context.Context, set config.CredentialsSet, a stage.A
 	}, nil
 }
 
-// tokenDir is the same for an apply after a restart, so that its process gets new tokens again.
+// tokenDir creates the directory for a step's token files. An apply gets the same one after a restart of the server, so
+// that its running process receives new tokens again.
 func tokenDir(a stage.Access) (dir string, err error) {
 	if a.Kind == stage.ForApply {
 		dir = filepath.Join(os.TempDir(), fmt.Sprintf("%s%.16x", exec.TokenDirPrefix, sha256.Sum256([]byte(a.Step))))

@@ -20,7 +20,7 @@ func settingsFor(m config.ModuleRepository, token string, hasSSHKey bool) (all [
 	if u, err := url.Parse(web); err == nil {
 		host = strings.ToLower(u.Hostname())
 	}
-	// The driver masks what follows "password=".
+	// The token follows "password=", so that the Terraform driver masks it in logs.
 	helper := "!f() { echo username=x-access-token; echo 'password=" + token + "'; }; f"
 	for _, name := range slices.Compact([]string{m.Repo.FullName(), strings.ToLower(m.Repo.FullName())}) {
 		address := web + "/" + name

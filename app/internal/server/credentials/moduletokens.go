@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// reuseFor leaves every step at least 45 minutes of a token's hour.
+// reuseFor is how long a token is handed out. It is valid for an hour, so every step has at least 45 minutes.
 const reuseFor = 15 * time.Minute
 
 // ModuleTokens makes one read-only token for the listed repositories of each owner. It is safe for concurrent use.
@@ -69,7 +69,7 @@ func (t *ModuleTokens) current(ctx context.Context) (map[string]string, error) {
 	return tokens, nil
 }
 
-// reader is optional: only a GitHub App can issue tokens for single repositories.
+// reader is a forge that can issue read-only tokens for single repositories, which only a GitHub App can.
 type reader interface {
 	ReadToken(ctx context.Context, names []string) (string, error)
 }

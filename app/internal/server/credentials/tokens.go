@@ -44,7 +44,8 @@ func subjectPrefix(a stage.Access) string {
 	return "repo:" + repositoryOf(a.Repo) + ":env:" + a.Env + ":phase:" + string(a.Kind) + ":entry:" + cmp.Or(a.Entry, config.DefaultEntry)
 }
 
-// subject ends with the roots, escaped, because a pull request names them.
+// subject returns the subject claim of a step's token. The names of the roots come last and are escaped, because a pull
+// request can choose them.
 func subject(a stage.Access) string {
 	var roots []string
 	for _, name := range a.Roots {

@@ -57,7 +57,8 @@ func (v *viewer) reads(repoKey string) bool {
 // provisioner or a hook printed, and every account may read a public repository.
 func (v *viewer) readsLogs(repoKey string) bool { return v.operator || v.writes(repoKey) }
 
-// writes decides whether buttons are shown, but a press asks the forge again.
+// writes reports whether the viewer may write to a repository. It only decides whether buttons are shown, because a press
+// asks the forge again.
 func (v *viewer) writes(repoKey string) bool {
 	return v.permissions[repoKey] == forges.Write || v.permissions[repoKey] == forges.Admin
 }

@@ -16,7 +16,7 @@ import (
 
 var errRootsUnread = errors.New("cannot read the roots")
 
-// apiRoots fetches each repository that it reads, so it reads only as many as fill the page.
+// apiRoots lists roots. It has to fetch each repository, so it reads only as many as fill the page.
 func (h *apiHandlers) apiRoots(r *http.Request, q *api.Query) (api.Roots, error) {
 	const atOnce = 4
 	repos, reposErr := h.catalog.readableRepos(r)
@@ -41,8 +41,8 @@ func (h *apiHandlers) apiRoots(r *http.Request, q *api.Query) (api.Roots, error)
 	return page, nil
 }
 
-// addRoots fails if nothing of a repository could be read. A deleted repository is only listed as a problem, or the
-// list would always fail.
+// addRoots adds a repository's roots to a page, and fails if nothing of it could be read. A deleted repository is only
+// listed as a problem, or the list would always fail.
 func (h *apiHandlers) addRoots(r *http.Request, q *api.Query, page *api.Roots, repo repoRoots) error {
 	ref := apiRef(repo.stored)
 	if repo.err != nil && !errors.Is(repo.err, forges.ErrNotFound) {

@@ -49,7 +49,8 @@ func (h *apiHandlers) apiRules(r *http.Request, q *api.Query) (api.Rules, error)
 	return page, nil
 }
 
-// rulesOf lists a deleted repository as a problem instead of failing, or the list would always fail.
+// rulesOf reads a repository's environments that are under central rules. It lists a deleted repository as a problem, or
+// the list would always fail.
 func (rr *rootReader) rulesOf(ctx context.Context, repo store.Repo, branches []string) (inventory.Repo, error) {
 	read, err := rr.inventory.ReadRules(ctx, repo.Key(), branches)
 	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil { // not found: no longer served

@@ -17,7 +17,7 @@ func apiPlace(repo store.Repo, env, member string) api.Place {
 	return api.Place{Repository: apiRef(repo), Env: note.Plain(env), Member: note.Plain(member)}
 }
 
-// apiNames is never nil, so that an empty list is not null.
+// apiNames returns names with secrets masked. It never returns nil, so that an empty list is not null in JSON.
 func apiNames(names []string) []string {
 	out := make([]string, len(names))
 	for i, name := range names {

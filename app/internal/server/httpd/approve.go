@@ -25,7 +25,8 @@ func (s shownRun) addPlans(page *pages.Run, o offered) {
 	}
 }
 
-// postedLine reads what the page displayed. Looking it up again could approve a plan that nobody saw.
+// postedLine returns the approve line that the page displayed, from the posted form. Looking it up again could approve a
+// plan that nobody saw.
 func postedLine(r *http.Request) (_ report.Line, valid bool) {
 	plan, err := digest.Parse(r.PostFormValue("plan"))
 	line := report.Line{Op: r.PostFormValue("op"), Gate: r.PostFormValue("gate"), Digest: plan, Sources: r.PostFormValue("sources")}

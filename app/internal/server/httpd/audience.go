@@ -100,7 +100,8 @@ func (v *viewer) address(repo store.Repo, g *pages.Gate) (canApprove bool) {
 	return false
 }
 
-// shownGates leaves the link to a gate's button only for those who can press it.
+// shownGates returns waiting gates as a list shows them to the viewer. Only those who can approve a gate get the link to
+// its button.
 func (a *access) shownGates(r *http.Request, waiting []waitingGate) (gates []pages.Gate) {
 	v := viewerOf(r)
 	for _, g := range waiting {

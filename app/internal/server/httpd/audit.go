@@ -21,7 +21,7 @@ func (h *historyPages) audit(r *http.Request) (pages.Page, error) {
 		return key
 	}
 	words := filterOf(r)
-	// A filter searches every row.
+	// Runs without changes are hidden, unless the viewer searches.
 	hidden := func(e store.AuditEntry) bool { return len(words) == 0 && changedNothing(e) }
 	rows, older, err := readable(r, pageSize,
 		func(before int64, n int) ([]store.AuditEntry, error) {

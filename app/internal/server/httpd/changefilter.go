@@ -26,7 +26,8 @@ type changeFilter struct {
 	asked url.Values
 }
 
-// changeFilterOf returns why it refuses a filter, and as much of it as a form can show again.
+// changeFilterOf reads the filter from a request. For an invalid one, it returns the reason and as much of the filter as
+// the form can show again.
 func changeFilterOf(r *http.Request) (f changeFilter, refusal string) {
 	q, err := url.ParseQuery(r.URL.RawQuery)
 	get := func(name string) string { return strings.TrimSpace(q.Get(name)) }

@@ -24,7 +24,7 @@ type changeLog struct {
 	envs   []string
 	// changes match the filter, and are newest first.
 	changes []loggedChange
-	// older is the number of further ones, which come after the filter's page.
+	// older is the number of changes that come after the filter's page.
 	older int
 	// unread says which repositories are missing, and warnings what the others may lack.
 	unread, warnings []string
@@ -117,7 +117,7 @@ func (h *historyPages) addLedgers(ctx context.Context, log *changeLog, repos []s
 	slices.Sort(log.envs)
 }
 
-// match selects the rows that have every word, in themselves or in their line.
+// match sets c.matching to the rows that have every search word, in their own fields or in those of the whole change.
 func (c *loggedChange) match(words filter) {
 	c.matching = c.Rows
 	if len(words) == 0 {
@@ -125,7 +125,7 @@ func (c *loggedChange) match(words filter) {
 	}
 	forge := wording(c.repo.Instance)
 	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Member)
-	// The line's fields are searched once, because it can have thousands of rows.
+	// The fields of the whole change are searched only once, because it can have thousands of rows.
 	rest := slices.DeleteFunc(words.besides(c.source().Label, c.status()), func(word string) bool { return filter{word}.matches(c.pulls, shared...) })
 	c.matching = slices.DeleteFunc(slices.Clone(c.Rows), func(row changelog.Row) bool {
 		return !rest.besides(actionWord(row.Action)).matches(nil, append(forge.names(row.Approvers), row.Root, row.RootNow, row.Address, row.From)...)

@@ -60,7 +60,7 @@ func (h *historyPages) downloadChanges(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// cells are in the order of changeColumns.
+// cells returns one row of the CSV file, in the order of changeColumns.
 func (c *loggedChange) cells(row changelog.Row) []string {
 	var number, title, link string
 	source := "unknown"
@@ -80,7 +80,8 @@ func (c *loggedChange) cells(row changelog.Row) []string {
 	}
 }
 
-// formulaAfterBreak is for a spreadsheet that splits cells at semicolons or tabs, and so ignores the quotes.
+// formulaAfterBreak matches the start of a spreadsheet formula. It also matches after a semicolon, a tab or a line break,
+// because a spreadsheet may split cells there and ignore the quotes.
 var formulaAfterBreak = regexp.MustCompile(`(^|[;\t\r\n])([\s"]*[=+\-@＝＋－＠])`)
 
 // cell puts an apostrophe before text that a spreadsheet would run as a formula.

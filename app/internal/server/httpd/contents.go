@@ -18,7 +18,8 @@ import (
 // resourcesPerPage is how many resources a root's page lists at once.
 const resourcesPerPage = 100
 
-// listResources redacts the addresses of plans first, as those of recorded changes are.
+// listResources returns the resources that a root manages. It first redacts the addresses in plans, so that they match
+// those of recorded changes.
 func listResources(f changelog.ResourceFacts) (all []changelog.ManagedResource, complete bool) {
 	for _, plan := range f.Plans {
 		for i, address := range plan.Addresses {

@@ -19,7 +19,8 @@ type filter []string
 
 func filterOf(r *http.Request) filter { return strings.Fields(strings.ToLower(query(r))) }
 
-// matches ignores case. It also ignores what a page redacts, or a filter could guess a secret.
+// matches reports whether the fields or pull requests of a row contain every word, ignoring case. It skips what a page
+// redacts, or a filter could be used to guess a secret.
 func (f filter) matches(pulls []*pages.PullLink, fields ...string) bool {
 	if len(f) == 0 {
 		return true
@@ -35,7 +36,7 @@ func (f filter) matches(pulls []*pages.PullLink, fields ...string) bool {
 // everyRowsWords are those that chant itself writes in nearly every row.
 var everyRowsWords = regexp.MustCompile(`\b(?:appl(?:y|ies|ied|ying)|approv(?:e|es|ed|al|als))\b`)
 
-// hasWord does not find #1 in #12, or a root named app in "applied".
+// hasWord reports whether text contains a search word. It does not find #1 in #12, or a root named app in "applied".
 func hasWord(text, word string) bool {
 	text = everyRowsWords.ReplaceAllStringFunc(strings.ToLower(text), func(label string) string {
 		if label != word && strings.Contains(label, word) {

@@ -12,7 +12,7 @@ const allRuns = "all"
 
 func asksForAllRuns(r *http.Request) bool { return r.URL.Query().Get(allRuns) == "1" }
 
-// showsIdleRuns is also true with a filter, which searches every run.
+// showsIdleRuns reports whether a list includes the runs that did nothing: on request, or when the viewer searches.
 func showsIdleRuns(r *http.Request) bool { return asksForAllRuns(r) || query(r) != "" }
 
 // isIdle reports whether a run had nothing to do, or was superseded before it changed anything.

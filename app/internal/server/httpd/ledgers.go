@@ -52,7 +52,7 @@ func (rr *rootReader) readLedgers(ctx context.Context, repos []store.Repo, f cha
 	return logs, errs
 }
 
-// fillLogs replaces the logs that have no error yet, a few at a time.
+// fillLogs sets logs[i] and errs[i] to the result of read(i), a few at a time. It skips those that have an error already.
 func fillLogs(logs []repoLog, errs []error, read func(i int) (repoLog, error)) {
 	var reading errgroup.Group
 	reading.SetLimit(4)

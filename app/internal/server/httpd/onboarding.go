@@ -101,7 +101,8 @@ func (h *buttons) pressOnboard(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// onboard gives the same refusal for an unknown repository, so that it reveals none.
+// onboard opens the onboarding pull request that a form asks for. An unknown repository gets the same refusal as one that
+// the user does not administer, so that the answer reveals none.
 func (h *buttons) onboard(r *http.Request) (onboarding.Result, error) {
 	if h.onboarding == nil {
 		return onboarding.Result{}, onboarding.ErrNotAdministrator
@@ -115,6 +116,6 @@ func (h *buttons) onboard(r *http.Request) (onboarding.Result, error) {
 		return onboarding.Result{}, cmp.Or(err, onboarding.ErrNotAdministrator)
 	}
 	request := onboarding.Request{Pull: true, Refs: r.PostForm.Has("protect"), Review: r.PostForm.Has("review")}
-	// It finishes even if the browser leaves.
+	// The onboarding finishes even if the browser leaves.
 	return h.onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, request)
 }

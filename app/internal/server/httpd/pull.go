@@ -113,13 +113,14 @@ func (h *pullPages) addPullActions(r *http.Request, page *pages.PullRequest, p s
 			add(button(r, key, runURL(state.RunID), actionCancel, "Cancel the apply in "+name))
 		}
 	}
-	// Retrying a run would also resume what others have cancelled.
+	// Offer to resume only this pull request, because retrying the run would also resume what others have cancelled.
 	if len(stopped) > 0 {
 		add(button(r, key, "/pulls/"+strconv.Itoa(p.number), actionResume, "Retry this pull request in "+strings.Join(stopped, ", ")))
 	}
 }
 
-// timelineOf joins what happened alike in several environments at about the same time.
+// timelineOf returns a pull request's events for its page. It joins equal ones that happened in several environments at
+// about the same time.
 func timelineOf(events []pullview.Event) (all []pages.Event) {
 	const together = time.Minute
 	for _, e := range events {

@@ -13,7 +13,8 @@ type RefusedReload struct {
 	Reason string
 }
 
-// refusedReload gives the reason only to operators, because it can name any repository, and the server's files.
+// refusedReload returns the last reload if it failed, or nil. Only operators get the reason, because it can name any
+// repository, and the server's files.
 func (h *overviewPages) refusedReload(r *http.Request) *pages.RefusedReload {
 	if h.lastRefusal == nil {
 		return nil

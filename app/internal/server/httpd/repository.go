@@ -169,7 +169,7 @@ func (h *pullPages) needs(r *http.Request, repo store.Repo, state pullview.PullS
 	return strings.EqualFold(state.Author, user.Login)
 }
 
-// progressOf leaves out the places that the pull request does not affect.
+// progressOf returns how far a pull request has got in each place that it affects.
 func progressOf(repo store.Repo, number int, states []pullview.PullState) pages.Progress {
 	p := pages.Progress{PullRef: pages.PullRef{Number: number, URL: hosting.PullPath(repo.Key(), number)}, Merged: pullview.ChangeStateOf(states) == engine.Merged}
 	for _, state := range states {

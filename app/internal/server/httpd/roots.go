@@ -92,7 +92,8 @@ func (rr *rootReader) readRootsOf(ctx context.Context, repos []store.Repo, newes
 
 const repoUnread = "Cannot read the repository. The server log has the reason."
 
-// rootsOf reports an error as a problem, so that the other repositories are still listed.
+// rootsOf reads the roots of one repository. It reports an error as a problem, so that the other repositories are still
+// listed.
 func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []storage.ListedRun) repoRoots {
 	key, runs := repo.Key(), map[inventory.Place]rootstate.Run{}
 	out := repoRoots{stored: repo, runs: map[inventory.Place]storage.ListedRun{}}

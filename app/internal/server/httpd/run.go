@@ -184,7 +184,7 @@ func (h *runPages) addActions(r *http.Request, page *pages.Run, shown shownRun, 
 	h.addHotfixes(r, page, shown, kept)
 	focus(r, page, kept.ID)
 	page.Freeze = offers.freezeEnv(shown.row.Env, "")
-	// The verdict and the gate say the rest.
+	// Drop or shorten the message, where the page's verdict and gate already say why the run was refused.
 	if rep := shown.rep; rep.Green != nil && rep.Green.Approve != "" && rep.Refusal == report.NotApproved {
 		page.Message = ""
 	} else if len(page.Asks) > 0 && rep.Refusal == report.PlanChanged {

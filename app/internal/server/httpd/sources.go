@@ -51,7 +51,8 @@ func actionWord(action string) string {
 	return action
 }
 
-// remarkOn says what the action and address of a change do not.
+// remarkOn returns the details of a change besides its action and address: a former address, a deposed object, or an
+// outcome other than success.
 func remarkOn(c record.ResourceChange) string {
 	var parts []string
 	if c.From != "" {

@@ -44,7 +44,8 @@ func gateTitle(pulls []*pages.PullLink, roots []string, reason string) string {
 	return joinKnown(": ", joinKnown(" in ", few(numbers), few(roots)), reason)
 }
 
-// titlePulls leaves out the pull request of a correction, which is only a place to comment.
+// titlePulls returns the pull requests to name in a run's title. A drift correction has none, because its pull request is
+// only a place to comment.
 func (s shownRun) titlePulls(pulls []*pages.PullLink) []*pages.PullLink {
 	if s.a.Correction != nil {
 		return nil

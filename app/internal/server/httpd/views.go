@@ -196,7 +196,7 @@ func (h *overviewPages) runs(r *http.Request) (pages.Page, error) {
 	return page, err
 }
 
-// pullURL is empty for a repository whose page is not known.
+// pullURL returns the address of a pull request on the forge, or "" if that of its repository is not known.
 func pullURL(repo store.Repo, number int) string {
 	if repo.HTMLURL == "" {
 		return ""

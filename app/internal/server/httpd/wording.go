@@ -30,7 +30,7 @@ func (w wording) text(s string) string {
 	return principalWord.ReplaceAllStringFunc(shellAdvice.ReplaceAllString(s, ""), w.name)
 }
 
-// output leaves a tool's text as it is, apart from who cancelled it.
+// output returns a tool's text unchanged, except that it shortens the account name of whoever cancelled the step.
 func (w wording) output(s string) string { return cancelledBy.ReplaceAllStringFunc(s, w.text) }
 
 func (w wording) name(principal string) string { return engine.Instance(w).ShortName(principal) }
@@ -42,7 +42,8 @@ func (w wording) names(principals []string) (names []string) {
 	return names
 }
 
-// approvers leaves out the entry of a merge that needed no approval, which would look like an account.
+// approvers returns the short names of approvers. It leaves out the placeholder of a merge that needed no approval, which
+// would look like an account.
 func (w wording) approvers(principals []string) []string {
 	return w.names(lists.Without(principals, []string{gate.Nobody}))
 }

@@ -29,7 +29,8 @@ func (r *Reader) ReadRules(ctx context.Context, repoKey string, others []string)
 	return repo, err
 }
 
-// addRules lists an environment once, although several branches may declare it.
+// addRules adds to repo.Ruled the environments that central rules select. It lists each once, although several branches
+// may declare it.
 func (repo *Repo) addRules(ctx context.Context, envs []project.Env) error {
 	for _, env := range envs {
 		rules := repository.Central(repo.Site).In(env.Name).Requirements()

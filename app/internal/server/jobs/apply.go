@@ -85,7 +85,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return fmt.Errorf("%w (%w)", held, river.JobSnooze(10*time.Second))
 	case errors.As(err, &refusal):
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
-		// An apply that became due while this job ran was not queued, as a duplicate.
+		// Reconcile the branch again. An apply that became due while this job ran was dropped as its duplicate.
 		return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 			return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 		})

@@ -200,7 +200,8 @@ func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recordin
 	return commands.MergedReviews{Handler: m.comments.loop.Commands()}.ReadPull(ctx, st, in, env, member, change)
 }
 
-// readBeforeMerge also reads the later commands that could stop an apply.
+// readBeforeMerge runs the unread commands that were posted before a pull request's merge, and any later ones that could
+// stop an apply.
 func (r *commentReader) readBeforeMerge(ctx context.Context, site *repository.Client, change engine.Change) error {
 	comments, err := r.undecidedOn(ctx, site, change.Number)
 	if err != nil {

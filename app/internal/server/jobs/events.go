@@ -49,7 +49,8 @@ func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root 
 	return events
 }
 
-// eventID is the same if an event of a run is sent again after the database was restored.
+// eventID derives an event's ID from the run's token, so that it is the same if the event is sent again after the
+// database was restored.
 func eventID(token, eventType string) string {
 	return uuid.NewSHA1(uuid.NameSpaceOID, []byte(token+" "+eventType)).String()
 }

@@ -61,7 +61,7 @@ func (j *Jobs) gaveUp(ctx context.Context, a commonArgs) {
 	if j.Pools.Serves() || a.Number == 0 {
 		return
 	}
-	// Only after this job has ended, or the new job would be dropped as its duplicate.
+	// Wait until this job has ended, or the new job would be dropped as its duplicate.
 	ctx = context.WithoutCancel(ctx)
 	time.AfterFunc(time.Minute, func() {
 		if err := j.Queue.wakeSubjectOf(ctx, a); err != nil {

@@ -58,7 +58,7 @@ type partJobs struct {
 	used bool
 }
 
-// workers returns nil where there can be no other process.
+// workers returns p, or nil on SQLite, where there is no other process to share a plan with.
 func (p *partJobs) workers() planning.Workers {
 	if p.DB.Postgres == nil {
 		return nil

@@ -65,7 +65,7 @@ func (w *partWorker) Work(ctx context.Context, job *river.Job[partArgs]) error {
 	return finish(ctx, w.DB, job, func(*sql.Tx) error { return nil })
 }
 
-// plan returns no result for a plan that is cancelled.
+// plan plans one part and returns its encoded result, or nil if the whole plan is cancelled.
 func (w *partWorker) plan(ctx context.Context, a partArgs) ([]byte, error) {
 	ctx, control, err := w.control(ctx, &rivertype.JobRow{ID: a.Plan, CreatedAt: a.Created})
 	if err != nil {
@@ -133,7 +133,7 @@ type idleCheckouts struct {
 	all []*checkout
 }
 
-// take returns nil if there is none with the key.
+// take removes and returns an idle checkout with a key, or nil if there is none.
 func (idle *idleCheckouts) take(key string) *checkout {
 	c := idle.remove(func(c *checkout) bool { return c.key == key })
 	if c != nil {

@@ -12,7 +12,7 @@ import (
 // planCache implements engine.Cache in the database, which all replicas and pools share.
 type planCache struct{ jobs *Jobs }
 
-// planCache returns nil if the operator has turned reuse off.
+// planCache returns the cache of what plans have read from the cloud, or nil if the operator has turned reuse off.
 func (j *Jobs) planCache() engine.Cache {
 	if j.Config.NoPlanReuse {
 		return nil

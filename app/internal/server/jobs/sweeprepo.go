@@ -252,7 +252,8 @@ func (s *repoSweep) visitPulls(ctx context.Context) error {
 	return nil
 }
 
-// visitOpen tracks comments apart from the rest, because a moved ref brings no new comment.
+// visitOpen reconciles an open pull request and reads its comments, each only if it may have changed. The two are tracked
+// apart, because a moved ref brings no new comment.
 func (s *repoSweep) visitOpen(ctx context.Context, c engine.Change) error {
 	quiet := c.Updated.Add(quietAfter)
 	updated := c.Updated.String()

@@ -12,7 +12,7 @@ import (
 // minute, so a second comment may leave no trace.
 const quietAfter = 2 * time.Minute
 
-// item is a pull request, a branch or another thing that the sweep visits when it changes.
+// sweepItem is a pull request, a branch or another thing that the sweep visits when it changes.
 type sweepItem struct {
 	name        string
 	fingerprint string

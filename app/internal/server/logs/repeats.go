@@ -62,7 +62,8 @@ func (r *repeats) prune(now time.Time) {
 	}
 }
 
-// textOf leaves out durations, which differ with each try.
+// textOf returns the key by which repeats of a log line are recognised. It leaves out durations, which differ with each
+// try.
 func textOf(line slog.Record) string {
 	var text strings.Builder
 	text.WriteString(line.Message)

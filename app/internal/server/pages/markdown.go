@@ -66,7 +66,8 @@ func renderBlock(w io.Writer, source []byte, n ast.Node, entering bool, _ render
 
 var foldStart = regexp.MustCompile(`^<details><summary>(.*)</summary>$`)
 
-// foldTag drops any other HTML, such as a note's hidden lines.
+// foldTag returns a line of a note as safe HTML if it opens or closes a folded section. It returns "" for any other HTML,
+// such as a note's hidden lines.
 func foldTag(line string) string {
 	if match := foldStart.FindStringSubmatch(line); match != nil {
 		return "<details><summary>" + html.EscapeString(match[1]) + "</summary>\n"

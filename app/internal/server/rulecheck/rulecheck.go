@@ -78,8 +78,8 @@ func (c *Check) report(what string, err error) {
 	}
 }
 
-// declarationOf returns nil for a branch that deploys nothing. A default branch without a declaration has the default
-// environment, in which the server plans the pull request that adds one.
+// declarationOf returns a branch's declaration, or nil if it deploys nothing. A default branch without a declaration has
+// the default environment, in which the server plans the pull request that adds one.
 func (c *Check) declarationOf(ctx context.Context, branch string) (*project.Declaration, error) {
 	tip, err := c.Client.TipOf(ctx, branch)
 	var bound repository.Bound
@@ -134,7 +134,7 @@ func (c *Check) mergesIn(env string) (merges []Merge) {
 	return merges
 }
 
-// pullsIn leaves out the pull requests whose plan has nothing to apply in the environment.
+// pullsIn lists the open pull requests into an environment's branch, without those whose plan has nothing to apply there.
 func (c *Check) pullsIn(ctx context.Context, policy guards.Policy, policies []string) (pulls []Pull) {
 	for _, change := range c.open {
 		if change.BaseBranch != policy.Env.Branch {

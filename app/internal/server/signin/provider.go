@@ -29,7 +29,7 @@ type Provider struct {
 	userURL string
 }
 
-// NewProvider asks only for the scope that reveals the user's login.
+// NewProvider returns the OAuth sign-in of a forge. It asks only for the scope that reveals the user's login.
 func NewProvider(f config.Connection, externalURL string) Provider {
 	web := strings.TrimRight(f.WebURL, "/")
 	oauth := oauth2.Config{

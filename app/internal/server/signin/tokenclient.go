@@ -112,7 +112,8 @@ func (c tokenClient) readsProject(ctx context.Context, id int64) (bool, error) {
 	return c.answers(ctx, fmt.Sprintf("/projects/%d/repository/branches?per_page=1", id))
 }
 
-// isReporter filters the list of projects, which also counts a role from an invited group.
+// isReporter reports whether the token has at least GitLab's Reporter role in a project. It asks the list of projects,
+// which also counts a role from an invited group.
 func (c tokenClient) isReporter(ctx context.Context, id int64) (bool, error) {
 	var projects []gitlabProject
 	body, err := c.get(ctx, fmt.Sprintf("/projects?min_access_level=20&simple=true&id_after=%d&id_before=%d", id-1, id+1))
@@ -161,7 +162,8 @@ func (c tokenClient) get(ctx context.Context, path string) ([]byte, error) {
 	return body, nil
 }
 
-// refusalIn takes only JSON as the forge's word. A proxy's page says nothing about the token.
+// refusalIn converts a forge's response into an error, or nil for success. It trusts the status only with a JSON body,
+// because a proxy's page says nothing about the token.
 func refusalIn(status int, body []byte) error {
 	if !json.Valid(body) {
 		return fmt.Errorf("status %d without JSON", status)

@@ -129,7 +129,7 @@ func Summary(k hosting.Run) RunSummary {
 	return s
 }
 
-// storedSummary adds the changes, which would keep RunSummary from being comparable.
+// storedSummary is a RunSummary with the run's changes, which as a field would keep RunSummary from being comparable.
 type storedSummary struct {
 	RunSummary
 	changelog.Stored
