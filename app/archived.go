@@ -42,7 +42,7 @@ func (s *sites) askAndNote(ctx context.Context, forge forges.Forge, repo engine.
 	return known, s.settings.Put(ctx, s.db.Write, archivedRow(known.Repo), []byte(strconv.FormatBool(archived)), s.now())
 }
 
-// forgetRefusal ends the overview's notice at once, because a webhook can show the change before the next sweep.
+// forgetRefusal removes the overview's notice that a repository is archived, without waiting for the next sweep.
 func (s *sites) forgetRefusal(repo engine.Repo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -113,8 +113,9 @@ func (s *service) announceRules(ctx context.Context) error {
 	return store.NewSettings(s.db).Put(ctx, s.db.Write, rulesRow, []byte(enforcedKey(s.config)), time.Now())
 }
 
-// checkRules keeps a worker or a replica whose settings lack a rule from applying without it.
-// It compares the settings in force, because those guard each step of an apply that began before a reload.
+// checkRules returns an error if this process has other rules than the server that loaded its settings last, so that no
+// worker or replica applies without a rule. It compares the newest settings, because those also guard each step of an
+// apply that began before a reload.
 func (s *Server) checkRules(ctx context.Context) error {
 	s.announcing.RLock()
 	defer s.announcing.RUnlock()

@@ -97,7 +97,8 @@ func (s *sites) storedMatches(ctx context.Context) ([]store.Repo, error) {
 	return slices.DeleteFunc(stored, func(repo store.Repo) bool { return !s.onlyMatches(repo.Repo) }), err
 }
 
-// recheckUnlisted asks about the stored matches that the forge no longer lists, because it leaves out archived ones.
+// recheckUnlisted asks the forge about each stored repository that matches a pattern but is missing from its list,
+// because the list leaves out archived ones.
 func (s *sites) recheckUnlisted(ctx context.Context, matches []engine.Repo) error {
 	listed := map[string]bool{}
 	for _, repo := range matches {

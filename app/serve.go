@@ -97,8 +97,8 @@ func (l *lifecycle) activate(ctx context.Context, next *service) error {
 	return nil
 }
 
-// wireWithSetup adds the setup pages where they are the source of the forge.
-// Before the setup, there are only those and the health endpoints, and an invitation to them.
+// wireWithSetup wires a service, and adds the setup pages if the forge's settings come from them. Before the setup, it
+// serves only those pages and the health endpoints, and returns the text that invites the operator to them.
 func (l *lifecycle) wireWithSetup(ctx context.Context, next *service) (invitation string, err error) {
 	stored := setup.Store{DB: l.db, Config: next.config}
 	if next.config.NeedsSetup() {

@@ -164,9 +164,8 @@ func listing(repo engine.Repo) string {
 	return "listed " + strings.ToLower(repo.Instance.Host+"/"+repo.FullName())
 }
 
-// recall reads what the names of the allow-list resolved to in an earlier
-// process, or in another one. A name that was taken from the list serves nothing
-// any more.
+// recall loads which repository each name of the allow-list referred to, as an earlier or another process stored it.
+// Names that are no longer on the list are ignored.
 func (s *sites) recall(ctx context.Context) error {
 	for _, name := range s.config.NamedRepositories() {
 		repo, err := s.config.Named(name)

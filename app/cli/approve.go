@@ -84,8 +84,8 @@ func (proc process) person(j job) (string, error) {
 	return "", errors.New("cannot determine your account: pass --approver, such as github:alice, or set GITHUB_ACTOR")
 }
 
-// memberOf is the workspace member an op belongs to: the one named, else the
-// declared one its name ends in.
+// memberOf returns the workspace member that an op belongs to: the one that --member names, or else the one whose name
+// ends the op's.
 func memberOf(d *project.Declaration, op, flag string) (string, error) {
 	for _, m := range d.Members {
 		if m.Kind != "chant" || m.Dir == "." {
@@ -246,7 +246,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	return nil
 }
 
-// sayCount says how far an approval has brought its gate, or that a server will not count it.
+// sayCount prints how many approvals the gate now has, or that a server will not count this one.
 func (term printer) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
 	env := done.Line.Environment
 	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Member, env)

@@ -129,7 +129,7 @@ func (o PartOptions) convert(data []byte) ([]changeset.Part, error) {
 	return []changeset.Part{part}, err
 }
 
-// plannerHint names the planner of a plan that was read as Terraform's, the default.
+// plannerHint suggests a value for --planner if a plan looks like another planner's than Terraform's, the default.
 func plannerHint(plan digest.Value) string {
 	if plan.Kind() == digest.Array {
 		plan = plan.At(0)
@@ -193,7 +193,7 @@ func Compose(h *Host, o ComposeOptions) error {
 	return err
 }
 
-// locate adds the file to an error of Compose that one part causes by itself.
+// locate prefixes an error of changeset.Compose with the name of a file, if that file's part is invalid by itself.
 func locate(err error, parts []changeset.Part, origin map[string]string) error {
 	for i, p := range parts {
 		if _, err := changeset.Compose(parts[i:i+1], ""); err != nil {

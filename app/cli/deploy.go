@@ -150,7 +150,7 @@ type ended struct {
 	run     *fanout.Run
 	out     executor.Rollout
 	from    string // directory of the plans that wait
-	// plans are the directories of the plans that gates of components bind, by digest.
+	// plans has, by digest, the directory of each plan that waits at a component's gate.
 	plans   map[string]string
 	release *releaseResult // of a promote
 	waits   []waitingAt    // at gates of the whole, of rounds and of waves

@@ -19,8 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The files of a report directory. shownFile is ours: what an approver was shown
-// beside the document, for `chant approve`.
+// The files of a report directory. shownFile has what an approver was shown besides the change set, for `chant approve`.
 const (
 	planReport  = "pr-plan.json"
 	applyReport = "pr-apply.json"

@@ -57,7 +57,7 @@ func (f *following) Save(_ context.Context, a *applying.Apply) error {
 	return nil
 }
 
-// deployed takes an event of a deployment, which prints lines of its own.
+// deployed handles an event of a deployment. It prints only JSON, because a deployment prints its own progress lines.
 func (f *following) deployed(e run.Event) {
 	if f.asJSON {
 		f.host.out().event(e)

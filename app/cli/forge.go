@@ -25,8 +25,7 @@ func checkForge(kind string) error {
 	return Misuse("--forge %q is unknown; use github, gitlab or forgejo", kind)
 }
 
-// job is the CI job we run in, as its environment tells. Where there is none, most
-// of it is empty.
+// job describes the CI job that runs this command, from its environment variables. Outside a job, most of it is empty.
 type job struct {
 	repo   engine.Repo // by owner and name, on GitLab by its number too
 	server string      // web address of the forge
@@ -145,7 +144,7 @@ func (proc process) address(name, api, usual string) (*url.URL, error) {
 	return u, nil
 }
 
-// tokenNames are read in this order.
+// tokenNames returns the variables that may hold the forge's token, in order of preference.
 func tokenNames(kind engine.ForgeKind) []string {
 	if kind == engine.GitLab {
 		return []string{"CHANT_FORGE_TOKEN", "GITLAB_TOKEN"}

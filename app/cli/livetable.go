@@ -123,7 +123,7 @@ func (t *liveTable) End() {
 	t.rows, t.drawn = nil, 0
 }
 
-// words say how a member stands.
+// words returns a member's status as the table shows it.
 func words(m *run.MemberState) string {
 	switch m.Status {
 	case run.Pending:
@@ -207,7 +207,7 @@ func urgent(s run.Status) bool {
 	return s == run.Running || s == run.Failed || s == run.Held || s == run.Unknown
 }
 
-// heading counts a wave.
+// heading returns the line above a wave, with how many of its members have finished.
 func (t *liveTable) heading(wave int) string {
 	settled, all := 0, 0
 	for _, r := range t.rows {
@@ -233,7 +233,7 @@ func (t *liveTable) time(r row) string {
 	return fmt.Sprintf("  %d:%02d", int(long.Minutes()), int(long.Seconds())%60)
 }
 
-// rest counts what is not shown.
+// rest returns a line that counts, by status, the members that do not fit into the table.
 func rest(left map[run.Status]int) []string {
 	var parts []string
 	for _, s := range []run.Status{run.Running, run.Failed, run.Held, run.Unknown, run.Blocked, run.Pending, run.Applied, run.NoChanges} {

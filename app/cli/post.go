@@ -17,7 +17,7 @@ func (h *Host) poster(where target, served, notIsolated bool) *reconciling.Recon
 	return r
 }
 
-// place names the statuses of an environment in the target's project.
+// place returns the StatusPlace that names the commit statuses of an environment in the target's project.
 func (t target) place(env project.Env) repository.StatusPlace {
 	shared := t.declaration != nil && project.SharedBranch(t.declaration.EnvsOf(t.branch, t.env))
 	return repository.StatusPlace{Env: env, Member: t.member, WithEnv: shared}

@@ -229,8 +229,7 @@ func plansDir(output string, a *applying.Apply, g runview.Shut) string {
 	return filepath.Join(output, g.Op+"-"+g.Gate)
 }
 
-// keepRelease leaves the plans of the release, and those of each round and wave that
-// waits.
+// keepRelease writes the plans of the release to the output directory, with those of each round and wave that waits.
 func (proc process) keepRelease(o PromoteOptions, a *applying.Apply) error {
 	if a.Set == nil || len(a.Set.Members) == 0 {
 		return nil

@@ -88,7 +88,7 @@ func (c *checkout) declares(ctx context.Context, member, component string) error
 	return fmt.Errorf("component %q is not declared in this checkout; correct --component", component)
 }
 
-// releaseOf fills in what the person left out.
+// releaseOf builds a release record from the options, and fills in the defaults.
 func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (record.Release, error) {
 	r := record.Release{Component: o.Component, Env: o.Env, Digest: o.Digest, RunID: o.RunID, Actor: o.Actor, Origin: h.runOrigin(c.job)}
 	var err error

@@ -62,8 +62,8 @@ const (
 	deployRecord  = "resume record of a deployment"
 )
 
-// keptRecord is the file of a resume record, as a journal of the apply. Without a
-// path it keeps nothing.
+// keptRecord is an applying.Journal that stores the apply's progress in a resume record. Without a path it stores
+// nothing.
 type keptRecord struct {
 	next   applying.Journal
 	file   recordFile

@@ -18,7 +18,8 @@ func roundDir(output string, n int) string { return filepath.Join(output, fmt.Sp
 func gateDir(output, gate string) string   { return filepath.Join(output, "gate-"+gate) }
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
 
-// keepPass writes the plans at the closed gates after the main one; those of a wave also at the top level.
+// keepPass writes the plan at each closed gate, other than the main one, to its own directory. A wave's change set also
+// goes directly into output.
 func (proc process) keepPass(output string, a *applying.Apply) error {
 	for _, g := range applying.ClosedGates(a) {
 		var dir string

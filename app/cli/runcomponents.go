@@ -84,7 +84,7 @@ func (d *deployment) selectRun(name string) (graph.Selection, error) {
 		}
 	}
 	if name != allComponents {
-		// Alone: what it follows is not run, and its outputs are read as they stand.
+		// A named component runs alone. Its upstreams do not run, and their current outputs are used.
 		return graph.Selection{Changed: []string{name}, Waves: [][]string{{name}}}, nil
 	}
 	return graph.SelectChanges(d.Components(), graph.Changes{Components: enabled})

@@ -29,8 +29,8 @@ func PrintConfig(ctx context.Context, h *Host, o ConfigOptions) error {
 	if keys := c.StoredKeys(); len(keys) > 0 {
 		fmt.Fprintln(h.Stdout, "# From the setup page: "+strings.Join(keys, ", "))
 	}
-	// Redacted leaves the secrets out itself; what hides secrets in foreign text
-	// would take keys for values here.
+	// Redacted already omits the secrets. The printer's own masking would also hide what follows a key such as
+	// privateKey.
 	_, err = fmt.Fprint(h.Stdout, c.Redacted())
 	return err
 }

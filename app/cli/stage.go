@@ -142,7 +142,8 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	return st, d, nil
 }
 
-// compareKey is empty unless the jobs are given one, because they share nothing else that stays off the ledger.
+// compareKey returns CHANT_COMPARE_KEY, with which the hidden values of plans are compared. It is empty if that is not
+// set, because jobs share no other secret that stays off the ledger.
 func (proc process) compareKey() ([]byte, error) {
 	const shortest = 32
 	key := strings.TrimSpace(proc.env("CHANT_COMPARE_KEY"))
@@ -191,8 +192,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 	if binary = cmp.Or(d.options.Terraform, binary, "terraform"); plans.PlannerOf(binary) != named {
 		named = "" // the flag overrides the project
 	}
-	// The state directory belongs to this checkout alone, so the env is scope
-	// enough, with and without a forge.
+	// The state directory belongs to this checkout alone, so Scope need not name the repository.
 	return terraform.Config{
 		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,

@@ -54,7 +54,7 @@ func (h *Host) target(ctx context.Context, c *checkout, o CommonOptions, commit 
 	return t, t.pickBranch(ctx, c)
 }
 
-// envs are the declared envs, or the one that stands for them.
+// envs returns the declared environments, or the default one if the declaration lists none.
 func (t *target) envs() []project.Env {
 	if t.declaration == nil {
 		return nil

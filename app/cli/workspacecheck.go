@@ -42,7 +42,8 @@ type workspaceCheck struct {
 	ticks     map[string]*tickCheck
 }
 
-// tickCheck is the tick's workflow. Every pipeline's command writes it, so it has to match only one.
+// tickCheck has the acceptable texts of the tick's workflow file. Every pipeline's command writes that file, so it has to
+// match only one of them.
 type tickCheck struct {
 	file project.GeneratedFile
 	want []string

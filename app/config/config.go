@@ -127,7 +127,7 @@ type Reports struct {
 	Token Secret `yaml:"token" help:"Token that external runs send, from CHANT_REPORT_TOKEN. Reports are only displayed. Empty: reports are disabled."`
 }
 
-// minRetention is longer than any forge sends a delivery again: GitHub
+// minRetention is the shortest time to keep deliveries. It is longer than any forge redelivers a webhook, which GitHub
 // Enterprise Server does for 7 days.
 const minRetention = 8 * 24 * time.Hour
 
@@ -218,7 +218,7 @@ func (c *Config) MiscasedEnv(r engine.Repo, env string) (written string) {
 	return written
 }
 
-// qualified is host/owner/name, "" for a name that stands for nothing.
+// qualified returns a repository's name as host/owner/name, or "" if the name is invalid.
 func (c *Config) qualified(name string) string {
 	repo, err := c.Named(name)
 	if err != nil {

@@ -21,7 +21,7 @@ type Forge struct {
 	ClientSecret   Secret   `yaml:"clientSecret" help:"Client secret of that OAuth application."`
 }
 
-// OtherForges are further servers of each kind. They are for the file alone.
+// OtherForges are further forges of each kind. They can be set only in the configuration file.
 type OtherForges struct {
 	GitHub  []Forge `yaml:"github"`
 	GitLab  []Forge `yaml:"gitlab"`

@@ -85,7 +85,8 @@ func Load(src ServerSource) (*Config, error) {
 			return nil, &Invalid{What: "stored settings", Err: err}
 		}
 	}
-	// The pools depend on the forge, which may be in the stored settings.
+	// Only now is it known which credentials this process's pool uses. That depends on the forge, which may be in the
+	// stored settings.
 	own := func(visit secretVisitor) { credentialSecrets(inFile, c.Uses, visit) }
 	errs = append(errs, resolve(own, dir, env)...)
 	awaitsSetup := c.NeedsSetup()

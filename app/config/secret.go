@@ -60,7 +60,7 @@ func (s Secret) GoString() string { return s.String() }
 // MarshalText shows what String shows.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText takes a secret as written; it means nothing before resolve.
+// UnmarshalText stores a secret's reference or literal. It has no value until resolve is called.
 func (s *Secret) UnmarshalText(text []byte) error {
 	*s = Secret{text: string(text)}
 	return nil

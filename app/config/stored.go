@@ -49,7 +49,7 @@ func (c *Config) StoredKeys() []string { return c.stored }
 // LoadedWith reports whether these are the stored settings that were loaded.
 func (c *Config) LoadedWith(values map[string]string) bool { return c.storedSum == checksum(values) }
 
-// checksum stands in for the stored secrets, which printing a Config would otherwise show.
+// checksum hashes the stored settings. A Config keeps only this, because printing it would otherwise show their secrets.
 func checksum(values map[string]string) (sum [sha256.Size]byte) {
 	if len(values) == 0 {
 		return sum

@@ -104,7 +104,7 @@ func (p *play) outgrown(ctx context.Context) error {
 	return errors.Join(p.check(appIn(prod), "capacity", "8 replicas"), p.check(appIn(prod), "release", "version 1.1"))
 }
 
-// reviewedAndMerged ends when the merge is recorded and waits for CI.
+// reviewedAndMerged has a pull request approved and merged, and returns once the merge is recorded and waits for CI.
 func (p *play) reviewedAndMerged(ctx context.Context, pr *forgetest.Pull) (merge string, err error) {
 	if err := p.tells(ctx, pr, "chant plans it, and writes a note with a row for each environment", "Press **Approve**."); err != nil {
 		return "", err

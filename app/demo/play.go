@@ -183,7 +183,8 @@ func sandbox(ctx context.Context) (setting, words string) {
 	return isolation.WallNone, "without a sandbox, because neither bubblewrap nor Landlock works here"
 }
 
-// freeAddress is below the ports that the system assigns, so no connection takes it before the server does.
+// freeAddress returns a free loopback address. Its port is below those that the system assigns, so no connection takes it
+// before the server does.
 func freeAddress() (address string, err error) {
 	for range 100 {
 		var l net.Listener
@@ -328,7 +329,7 @@ func (p *play) awaitStatus(ctx context.Context, sha, state, text string) error {
 	})
 }
 
-// shows says something of a pull request once its note holds a text, and quotes it.
+// shows waits until a pull request's note contains text, then prints said and quotes the note.
 func (p *play) shows(ctx context.Context, pr *forgetest.Pull, text, said string) error {
 	if err := p.awaitNote(ctx, pr, text); err != nil {
 		return err

@@ -31,7 +31,7 @@ type Example struct {
 	NoReviews bool
 }
 
-// Root is one of an example's, and the values its variables had when it was applied.
+// Root is a Terraform root of an example, with the values that its variables had when it was applied.
 type Root struct {
 	Name string
 	Vars []string // name=value

@@ -68,7 +68,8 @@ func (c *doctorCmd) Run(ctx context.Context, h *cli.Host) error {
 // printChecks prints the report as text, or the document as JSON.
 func printChecks[T app.DoctorReport | app.ExerciseReport](ctx context.Context, h *cli.Host, report app.DoctorReport, asJSON bool, document T) (err error) {
 	if ctx.Err() != nil {
-		// The other results describe the interrupt, not the installation.
+		// After an interrupt, report only the cleanup. The other results would describe the interrupt, not the
+		// installation.
 		for _, r := range report.Checks {
 			if r.Check == "cleanup" && r.Status != "ok" {
 				err = errors.Join(err, fmt.Errorf("%s: %s; %s", r.Repository, r.Message, r.Fix))

@@ -15,6 +15,5 @@ func (*later) Decode(ctx *kong.DecodeContext) error {
 	return cli.NotBuilt("--"+ctx.Value.Name, ctx.Value.Tag.Get("instead"))
 }
 
-// IsBool lets the flag stand without a value, which it is refused with or
-// without.
+// IsBool lets the flag be given without a value, so that it is refused by name either way.
 func (*later) IsBool() bool { return true }

@@ -73,8 +73,7 @@ func execute(ctx context.Context, args []string, host *cli.Host) int {
 	return cli.CodeOf(err)
 }
 
-// misused is a parser's error in words for people. A refusal of ours says all by
-// itself.
+// misused adds a pointer to the help to an error of the parser. An ExitError is returned unchanged.
 func misused(err error) error {
 	if refused, ok := errors.AsType[*cli.ExitError](err); ok {
 		return refused

@@ -99,7 +99,8 @@ func (rd *renderer) newEnvs() (envs []envEntry) {
 	return envs
 }
 
-// componentGlobs adds a glob for later components, unless that would take one of another environment.
+// componentGlobs returns an environment's list of components. It has the glob ENV-* for later ones, unless that would
+// match a component of another environment.
 func (rd *renderer) componentGlobs(env string, components []string) []string {
 	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
 	takes := func(r *Root) bool {

@@ -47,7 +47,8 @@ var (
 	plainLetters = strings.NewReplacer("ß", "ss", "æ", "ae", "œ", "oe", "ø", "o", "ł", "l", "đ", "d", "ð", "d", "þ", "th", "ı", "i")
 )
 
-// asciiSlug drops other letters. It names workspaces, where a new spelling would be another state.
+// asciiSlug is like slug, but drops non-ASCII letters instead of respelling them. It names Terraform workspaces, where a
+// new spelling would select another state.
 func asciiSlug(s string, n int) string {
 	s = strings.Trim(notAlphanum.ReplaceAllString(strings.ToLower(s), "-"), "-")
 	return strings.TrimRight(s[:min(n, len(s))], "-")

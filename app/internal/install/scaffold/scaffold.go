@@ -55,9 +55,9 @@ type Result struct {
 	Manifests []*Manifest `json:"manifests,omitempty"`
 	// CodeOwners is the file whose owners a new declaration asks for, or "".
 	CodeOwners string `json:"codeowners,omitempty"`
-	// Needs is by environment.
+	// Needs says, by environment, what its credentials are for.
 	Needs map[string]Need `json:"-"`
-	// Credentials has, by environment, the providers and backends that need some.
+	// Credentials has, by environment, the providers and backends that need credentials.
 	Credentials map[string][]string `json:"-"`
 	// WorkspaceFile and ConfigFile hold the declaration, and Repository is owner/name as far as the remote tells.
 	WorkspaceFile, ConfigFile, Repository string `json:"-"`
@@ -103,7 +103,7 @@ type Root struct {
 	labelFile string
 	tenant    bool
 	namedEnv  string // what its path or label names, or ""
-	// workspaceInferred says that its own files leave the workspace in doubt.
+	// workspaceInferred says that the root's own files leave its Terraform workspace in doubt.
 	workspaceInferred bool
 	// numbered says that it is in prod by a name such as prod02, which a rule cannot express.
 	numbered bool

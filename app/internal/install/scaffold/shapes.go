@@ -98,7 +98,7 @@ func (rp *ruleProposer) shapeOf(r *Root) shape {
 		}
 	}
 	sh.rule.Name = sh.nameTemplate(r, parts)
-	// A rule can use only what its pattern has.
+	// A rule can use only the placeholders in its pattern, so put the values of the others back.
 	return sh.withLiterals(func(part string) bool { return !strings.Contains(sh.rule.Match, part) })
 }
 

@@ -24,7 +24,7 @@ type runStep struct {
 
 var (
 	engineCall = regexp.MustCompile(`\b(terraform|tofu|terragrunt)[^\s/]*\s+(-\S+\s+)*(init|plan|apply|workspace|validate|output|show|state|import|providers|get|run)\b`)
-	// fileProgram does the same before init as after it.
+	// fileProgram matches the programs that do the same whether they run before or after terraform init.
 	fileProgram = regexp.MustCompile(`^(sops|age|gpg|openssl|base64|vault|aws|gcloud|az|curl|envsubst|jq|yq|sed|cat|cp|mv|ln|tee|echo|printf|mkdir|chmod|zip|set)$`)
 	idleScript  = regexp.MustCompile("^(\\s*((echo|printf|ls|pwd|env|true|export)\\b[^>|&;\\n(`]*|rm( -\\w+)* (\\./)?\\.(terraform|terragrunt-cache)/?)\\s*(&&|;|\\n|$))+$")
 	scriptName  = regexp.MustCompile(`(^|/)[^./]+$|\.(sh|bash|py|rb|js|mk)$`)
