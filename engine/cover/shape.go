@@ -55,7 +55,8 @@ func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 	return shape, nil
 }
 
-// setDigest sets the shape's digest, which does not depend on the stand-ins and never equals that of a real plan.
+// setDigest sets the shape's digest, which does not depend on the placeholders that were used for missing values.
+// It never equals the digest of a real plan.
 func (s *PlanShape) setDigest() error {
 	s.Member.PlanDigest = nil
 	doc, err := changeset.Compose([]changeset.Part{s.Part}, "")

@@ -46,7 +46,8 @@ func (n Need) lackedByPull() string {
 	return fmt.Sprintf("its pull request lacks the approval of %s, by rule %s", n.who(), n.Rule)
 }
 
-// LacksWaiverFor reports whether the gate lacks the waiver of a denial that a fresh plan has too.
+// LacksWaiverFor reports whether the approved plan has a policy denial that nobody has waived, and that still
+// applies to the fresh plan.
 func (v Verdict) LacksWaiverFor(fresh cover.Side) bool {
 	return slices.ContainsFunc(v.unmet, func(n Need) bool { return n.Denied && !n.Lapsed(fresh) })
 }

@@ -123,7 +123,7 @@ const (
 	Pending  ApprovalStatus = "pending"
 )
 
-// Approval is the gate's answer.
+// Approval says whether the plan is approved, and by whom.
 type Approval struct {
 	Status     ApprovalStatus `json:"status"`
 	ApprovedBy []string       `json:"approvedBy,omitempty"` // principals

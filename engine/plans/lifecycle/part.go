@@ -18,8 +18,8 @@ type Options struct {
 	Lexicon string
 }
 
-// Part converts a lifecycle plan to the change-set part of a member. An unobserved entry becomes
-// a hole. Entries that propose nothing, adopt and runtime, are left out.
+// Part converts the output of `chant lifecycle plan --json` to one member of a change set. A resource that the plan could
+// not observe is listed in the member's holes. Entries with the action "adopt" or "runtime" change nothing, and are left out.
 func Part(member string, plan digest.Value, opts Options) (changeset.Part, error) {
 	root := planjson.Read(plan, "")
 	for _, key := range []string{"entries", "env"} {

@@ -46,5 +46,5 @@ func (m *meter) start() func() float64 {
 	return func() float64 { return float64(m.calls.Load() - before) }
 }
 
-// sinceWrite is how many calls followed the last write of a parameter.
+// sinceWrite counts the AWS calls since the last one that wrote an SSM parameter, which is the benchmark's change.
 func (m *meter) sinceWrite() float64 { return float64(m.calls.Load() - m.lastWrite.Load()) }
