@@ -15,7 +15,7 @@ func TestAGroupWhoseMachineIsGoneIsUnlockedByAnAdministrator(t *testing.T) {
 	w := newWorld(t, grouped(), settings{})
 	w.start()
 	pr := w.changeBoth("two")
-	merge := dies(w, t, pr)
+	merge := dies(t, w, pr)
 	open := w.openGroups().Open
 	if len(open) != 1 || len(open[0].Members) != 2 || open[0].Commit != merge {
 		t.Fatalf("the ledger says of the group under way: %+v", open)

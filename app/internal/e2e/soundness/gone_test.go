@@ -40,7 +40,7 @@ func (w *world) machine(from, to string) {
 
 // dies kills the server and all that it started where a group of net and app applied, and
 // before anybody was given a state.
-func dies(w *world, t *testing.T, pr *forgetest.Pull) (merge string) {
+func dies(t *testing.T, w *world, pr *forgetest.Pull) (merge string) {
 	t.Helper()
 	w.approved(pr)
 	merge = w.merged(pr, "merge")

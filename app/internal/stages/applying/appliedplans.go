@@ -88,6 +88,7 @@ func AppliedPlans(a *Apply) []AppliedPlan {
 	return out
 }
 
+// CoverOf returns the row that says which approvals cover a root, or nil if there is none.
 func CoverOf(rows []report.Cover, member string) *report.Cover {
 	for i := range rows {
 		if rows[i].Member == member {

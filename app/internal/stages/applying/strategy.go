@@ -15,7 +15,7 @@ import (
 
 // strategy has the decisions in which the two values of applyBy differ. An apply as a whole starts only if every
 // root may start. An apply by root starts each root that may, and records the others as stopped.
-type strategy interface {
+type strategy interface { //nolint:interfacebloat // it lists every difference between the two
 	// checkInput refuses an apply that lacks something that this strategy needs.
 	checkInput(in ApplyInput) error
 	// afterPlan ends the apply if its failed plans let no root start.
