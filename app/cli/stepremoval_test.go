@@ -4,6 +4,7 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/kinds/cloudtest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -316,28 +318,34 @@ func renamedAndRemovedInDev(t *testing.T) {
 func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 	t.Parallel()
 	t.Run("renamed and removed in dev", renamedAndRemovedInDev)
-	for name, tc := range map[string]struct {
+	type history struct {
 		applyBy, shop string
-		history       func(*topicRepo)
-	}{
-		"move, rename and remove":          {"root", prune, (*topicRepo).moveRenameAndRemove},
-		"without pruning":                  {"root", "", (*topicRepo).withoutPruning},
-		"left behind before the rest":      {"root", keep, (*topicRepo).leftBehindBeforeTheRest},
-		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
-		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
-		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
-		"revert of a run":                  {"root", prune, (*topicRepo).revertOfARun},
-		"move to a frozen step":            {"root", prune, (*topicRepo).moveToAFrozenStep},
-		"rename of a failed step":          {"root", prune, (*topicRepo).renameOfAFailedStep},
-		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
-		"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
-		"rename of a frozen step":          {"root", prune, (*topicRepo).renameOfAFrozenStep},
-		"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
-		"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
-	} {
+		play          func(*topicRepo)
+	}
+	cases := map[string]history{
+		"move, rename and remove":       {"root", prune, (*topicRepo).moveRenameAndRemove},
+		"without pruning":               {"root", "", (*topicRepo).withoutPruning},
+		"revert of an unapproved merge": {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
+		"move to a frozen step":         {"root", prune, (*topicRepo).moveToAFrozenStep},
+	}
+	if testenv.Soak {
+		maps.Copy(cases, map[string]history{
+			"left behind before the rest":      {"root", keep, (*topicRepo).leftBehindBeforeTheRest},
+			"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
+			"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
+			"revert of a run":                  {"root", prune, (*topicRepo).revertOfARun},
+			"rename of a failed step":          {"root", prune, (*topicRepo).renameOfAFailedStep},
+			"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
+			"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
+			"rename of a frozen step":          {"root", prune, (*topicRepo).renameOfAFrozenStep},
+			"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
+			"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
+		})
+	}
+	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			tc.history(newTopicRepo(t, tc.applyBy, tc.shop))
+			tc.play(newTopicRepo(t, tc.applyBy, tc.shop))
 		})
 	}
 }
