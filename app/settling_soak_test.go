@@ -155,8 +155,8 @@ func TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord(t *testing.T) {
 	w.watch.Busy = true
 	w.awaitStatus(broken, "chant/apply", "failure", "retrying until")
 	w.awaitRecord(must(t)(w.Repo.Commit("main", map[string]string{"x.txt": "2"}, w.Alice)).(string))
-	mended := must(t)(w.Repo.Commit("main", map[string]string{"roots/app/main.tf": text}, w.Alice)).(string)
-	w.awaitRecord(mended)
+	fixCommit := must(t)(w.Repo.Commit("main", map[string]string{"roots/app/main.tf": text}, w.Alice)).(string)
+	w.awaitRecord(fixCommit)
 	rec := must(t)(w.Repo.ReadFile("chant/lifecycle", "_merges/prod/"+broken[:2]+"/"+broken+".json")).(string)
 	if !strings.Contains(rec, `"status": "plan-failed"`) {
 		t.Errorf("recorded as %s", rec)

@@ -33,8 +33,8 @@ func clip(s string) string {
 	return strings.ToValidUTF8(s[:most], "") + "..."
 }
 
-// is reports whether a node has the given kind, and records a problem if it has another. A nil node is no problem here:
-// whoever requires the value reports it.
+// is reports whether a node has the given kind, and records a problem if it has another. For a missing field, n is nil.
+// It then returns false and records nothing, because only the caller knows whether the field is required.
 func (r *reader) is(n *Node, kind Kind, field string) bool {
 	if n == nil {
 		return false

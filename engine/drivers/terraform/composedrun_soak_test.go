@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The three ways to plan a step in one run, from declarations to what stands in the
-// end.
+// One run has roots that are planned together, a step that is planned with placeholder inputs, and a root that
+// cannot be planned until its inputs exist.
 func TestARunOfAGroupAPreviewAndAHole(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()

@@ -48,7 +48,8 @@ func isStop(cmd command.Command) bool {
 
 func textHash(text string) string { return hosting.PostHash(strings.Fields(text)...) }
 
-// MayStop reports whether a webhook announces a revocation, freeze, cancel or dismissed review, whoever wrote it.
+// MayStop reports whether a webhook is about something that could stop an apply: a dismissed review, or a comment
+// with `chant revoke`, `chant freeze` or `chant cancel`. It does not check that the author has permission.
 func MayStop(ctx context.Context, client *repository.Client, event engine.Event) (bool, error) {
 	a := announcementOf(event)
 	commands, err := a.commands(ctx, client)

@@ -30,7 +30,8 @@ func (w wording) text(s string) string {
 	return principalWord.ReplaceAllStringFunc(shellAdvice.ReplaceAllString(s, ""), w.name)
 }
 
-// output returns a tool's text unchanged, except that it shortens the account name of whoever cancelled the step.
+// output prepares the text of a plan or an apply for a page. It changes only the name after "cancelled by",
+// which loses the prefix that names the forge.
 func (w wording) output(s string) string { return cancelledBy.ReplaceAllStringFunc(s, w.text) }
 
 func (w wording) name(principal string) string { return engine.Instance(w).ShortName(principal) }
