@@ -8,7 +8,7 @@ SHELL := bash
 GO ?= go
 # sqlc runs for a second, so it is built for compile speed:
 # without cgo, and optimised only where it runs its WebAssembly parser.
-SQLC = CGO_ENABLED=0 GOGC=400 $(GO) run -modfile=tools.mod -gcflags='all=-N -l -dwarf=false' -gcflags=std= \
+SQLC = CGO_ENABLED=0 GOGC=400 $(GO) run -modfile=tools.mod -gcflags='all=-N -l -dwarf=false' -gcflags=std=-dwarf=false \
 	-gcflags=github.com/tetratelabs/...= github.com/sqlc-dev/sqlc/cmd/sqlc
 # The linter's cached findings hold absolute paths, which match no exclusion in another directory.
 # Its cache is named after the checkout's path, so a moved or copied checkout starts a new one.
@@ -50,9 +50,10 @@ endif
 # $(call gotest,FLAGS,PACKAGES,ENVIRONMENT) runs go test, unless there is no package.
 # Compilers and tests are short-lived, so garbage collection mostly wastes time.
 # One more package than there are cores uses the time that tests spend waiting.
+# chant lowers Terraform's priority, so other tests would starve it. From nice 18, it can fall by only one step.
 gotest = $(if $(strip $(2)),TEST_CHANT=$(CURDIR)/bin/chant GOGC=400 $(3) \
-	$(GO) tool -modfile=tools.mod gotestsum --format-hide-empty-pkg $(NO_SKIPS) -- \
-	-vet=off -timeout=1h -p=$(shell echo $$(($$(nproc) + 1))) $(UNCACHED) $(1) $(2))
+	nice -n 18 $(GO) tool -modfile=tools.mod gotestsum --format-hide-empty-pkg $(NO_SKIPS) -- \
+	-vet=off -timeout=30m -p=$(shell echo $$(($$(nproc) + 1))) $(UNCACHED) $(1) $(2))
 E2E := -count=1 -tags e2e
 SOAK := -count=1 -tags soak -timeout=6h
 export RAPID_SEED := $(or $(SEED),1)
