@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -39,7 +40,11 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 
 func TestIdlePoll(t *testing.T) {
 	t.Parallel()
-	for _, forge := range []string{"github", "gitlab", "forgejo"} {
+	forges := []string{"github"}
+	if testenv.Soak {
+		forges = append(forges, "gitlab", "forgejo")
+	}
+	for _, forge := range forges {
 		t.Run(forge, func(t *testing.T) {
 			t.Parallel()
 			w := newHosted(t, forge, "", nil)

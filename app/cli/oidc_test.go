@@ -18,16 +18,20 @@ func TestAzureGetsTheJobsOIDCRequest(t *testing.T) {
 	for name, tt := range map[string]struct {
 		environ, flags string
 		passed, warns  bool
+		soak           bool
 	}{
 		"ARM_USE_OIDC":           {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=true", passed: true},
-		"beside other variables": {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=1", flags: "--pass-env default,TF_VAR_*", passed: true},
+		"beside other variables": {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=1", flags: "--pass-env default,TF_VAR_*", passed: true, soak: true},
 		"use_oidc in the root":   {environ: "ARM_CLIENT_ID=c", warns: true},
-		"listed":                 {environ: "ARM_CLIENT_ID=c", flags: "--pass-env default,ACTIONS_ID_TOKEN_REQUEST_*", passed: true},
-		"a replaced list":        {environ: "ARM_USE_OIDC=true", flags: "--pass-env ARM_*", warns: true},
-		"a token of its own":     {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=true ARM_OIDC_TOKEN=own-token"},
+		"listed":                 {environ: "ARM_CLIENT_ID=c", flags: "--pass-env default,ACTIONS_ID_TOKEN_REQUEST_*", passed: true, soak: true},
+		"a replaced list":        {environ: "ARM_USE_OIDC=true", flags: "--pass-env ARM_*", warns: true, soak: true},
+		"a token of its own":     {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=true ARM_OIDC_TOKEN=own-token", soak: true},
 		"turned off":             {environ: "ARM_CLIENT_ID=c ARM_USE_OIDC=false"},
-		"another cloud":          {environ: "AWS_REGION=eu-west-1"},
+		"another cloud":          {environ: "AWS_REGION=eu-west-1", soak: true},
 	} {
+		if tt.soak && !testenv.Soak {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorkspace(t, map[string]string{

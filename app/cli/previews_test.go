@@ -80,7 +80,7 @@ func TestAPreviewSparesTheRoundOnlyIfItMatches(t *testing.T) {
 
 func TestReadersOfAnArtifactNeedNoRound(t *testing.T) {
 	t.Parallel()
-	for command, flags := range map[string]string{"apply": "", "promote": "--gate go", "fan-out": "--gate go"} {
+	for command, flags := range gatedCommands() {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			var uploaded atomic.Pointer[string]

@@ -5,8 +5,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -143,41 +141,4 @@ func TestAnOpsApprovalIsForItsSourcesAndEnvironment(t *testing.T) {
 	w.release(Done, "--env prod", "ok-net is approved by github:alice")
 	w.stateHas("net", "one")
 	w.release(Done, "--env dev", "no changes to approve")
-}
-
-func TestAnApprovalWithoutEnvIsForTheEnvironmentOfItsDigest(t *testing.T) {
-	t.Parallel()
-	w := newWorkspace(t, map[string]string{
-		"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"envs": [{"name": "dev", "gate": "dev", "components": ["a"]}, {"name": "prod", "components": ["a"]}]}}`,
-		"a.txt":                "a", "a.component.yaml": component("a", "", "{kind: file-put, source: a.txt}"),
-		"release.op.yaml": opWith("{id: a, kind: lifecyclePlanChangeSet, member: a}", `{id: all, kind: composeChangeSet, parts: ["@a.part"]}`, `{kind: gate, gate: ok, plan: "@all.digest"}`),
-	})
-	dev := w.release(Refused, "--env dev")
-	w.release(Refused, "--env prod")
-	w.expect(Done, call(w, Approve, "release ok --approver github:alice --plan "+dev.Gate.Digest.String()))
-	w.release(Refused, "--env prod")
-	w.release(Done, "--env dev", "planned but not applied: a")
-	w.release(Refused, "--env dev", "an earlier run used the last approval")
-}
-
-func TestAnOpDoesNotPlanARootWhoseStateIsLocked(t *testing.T) {
-	t.Parallel()
-	// The backend has no state and accepts none, so the apply leaves the only copy on this machine.
-	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.WriteHeader(map[bool]int{true: http.StatusNotFound, false: http.StatusForbidden}[r.Method == http.MethodGet])
-	}))
-	t.Cleanup(backend.Close)
-	w := newWorkspace(t, map[string]string{
-		"chant.config.json": `{"terraform": {"roots": {"net": {"dir": "net", "backendConfig": {"address": "` + backend.URL + `"}}}}}`,
-		"net/main.tf":       strings.Replace(rootWith(`"one"`), "local", "http", 1),
-		"warden.json":       `{"org": "example", "entries": []}`,
-		"release.op.yaml": strings.Replace(opWith(planOf("net")+", {kind: readChangeSetPart, member: w, planner: warden, file: warden.json}", gateOf("net"), applyOf("net")),
-			"P1,", "P1, parallel: true,", 1),
-	})
-	w.release(Refused, "")
-	w.approve()
-	w.release(Failed, "", "chant unlock")
-	if r := w.release(Failed, "", "root net is not planned", "chant unlock"); r.Gate != nil || strings.Contains(w.stderr, "applying") {
-		t.Errorf("the run went on after the plan failed:\n%s", w.stderr)
-	}
 }

@@ -58,7 +58,7 @@ func (w *workspace) reports(texts ...string) {
 
 func TestStacksThatImportAreOrderedPreviewedAndGuarded(t *testing.T) {
 	t.Parallel()
-	for command, flags := range map[string]string{"apply": "", "promote": "--gate go", "fan-out": "--gate go"} {
+	for command, flags := range gatedCommands() {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			w, aws := stackWorkspace(t, map[string]string{
@@ -72,20 +72,6 @@ func TestStacksThatImportAreOrderedPreviewedAndGuarded(t *testing.T) {
 			w.runApproving(Failed, command, flags)
 			w.reports("net.yaml:2: this changes or removes the export net-value, which is imported by db")
 		})
-	}
-}
-
-func TestStacksFormACycleOnlyThroughRealImports(t *testing.T) {
-	t.Parallel()
-	for fields, cycle := range map[string]bool{"": true, "region: eu-west-1": false, "inputs: {From: {stackOutput: {stack: c, name: Out}}}": false} {
-		w, _ := stackWorkspace(t, map[string]string{
-			"a.yaml": "Parameters: {From: {Type: String, Default: b}}\n" + stackOf("{Fn::ImportValue: !Sub '${From}-value'}"),
-			"b.yaml": stackOf("!ImportValue a-value"), "c.yaml": stackOf("c"),
-			"a.component.yaml": stackComponent("a", fields), "b.component.yaml": stackComponent("b", "region: us-east-1"), "c.component.yaml": stackComponent("c", ""),
-		})
-		if w.run("apply", ""); strings.Contains(w.reported(), "forms a cycle") != cycle {
-			t.Errorf("with %q:\n%s", fields, w.reported())
-		}
 	}
 }
 

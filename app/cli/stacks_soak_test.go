@@ -44,3 +44,17 @@ func TestStacksSplitATerraformGroup(t *testing.T) {
 		t.Errorf("after the rounds %q, edge has the state %s", rounds, state)
 	}
 }
+
+func TestStacksFormACycleOnlyThroughRealImports(t *testing.T) {
+	t.Parallel()
+	for fields, cycle := range map[string]bool{"": true, "region: eu-west-1": false, "inputs: {From: {stackOutput: {stack: c, name: Out}}}": false} {
+		w, _ := stackWorkspace(t, map[string]string{
+			"a.yaml": "Parameters: {From: {Type: String, Default: b}}\n" + stackOf("{Fn::ImportValue: !Sub '${From}-value'}"),
+			"b.yaml": stackOf("!ImportValue a-value"), "c.yaml": stackOf("c"),
+			"a.component.yaml": stackComponent("a", fields), "b.component.yaml": stackComponent("b", "region: us-east-1"), "c.component.yaml": stackComponent("c", ""),
+		})
+		if w.run("apply", ""); strings.Contains(w.reported(), "forms a cycle") != cycle {
+			t.Errorf("with %q:\n%s", fields, w.reported())
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -76,6 +77,9 @@ func TestPoliciesAndHolesOfOtherKinds(t *testing.T) {
 		t.Parallel()
 		deniedUntilWaived(newHosted(t, "forgejo", "", withPolicy(everyKind)), "b.txt", "bad", "bad")
 	})
+	if !testenv.Soak {
+		return
+	}
 	t.Run("a command", func(t *testing.T) {
 		t.Parallel()
 		text := component("b", "a", "{kind: command, run: echo bad}", "{kind: file-put, source: b.txt, value: x}")

@@ -317,19 +317,19 @@ func renamedAndRemovedInDev(t *testing.T) {
 
 func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 	t.Parallel()
-	t.Run("renamed and removed in dev", renamedAndRemovedInDev)
 	type history struct {
 		applyBy, shop string
 		play          func(*topicRepo)
 	}
 	cases := map[string]history{
-		"move, rename and remove":       {"root", prune, (*topicRepo).moveRenameAndRemove},
-		"without pruning":               {"root", "", (*topicRepo).withoutPruning},
-		"revert of an unapproved merge": {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
-		"move to a frozen step":         {"root", prune, (*topicRepo).moveToAFrozenStep},
+		"move, rename and remove": {"root", prune, (*topicRepo).moveRenameAndRemove},
 	}
 	if testenv.Soak {
+		t.Run("renamed and removed in dev", renamedAndRemovedInDev)
 		maps.Copy(cases, map[string]history{
+			"without pruning":                  {"root", "", (*topicRepo).withoutPruning},
+			"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
+			"move to a frozen step":            {"root", prune, (*topicRepo).moveToAFrozenStep},
 			"left behind before the rest":      {"root", keep, (*topicRepo).leftBehindBeforeTheRest},
 			"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
 			"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},

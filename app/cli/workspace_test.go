@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -170,12 +171,32 @@ func (w *workspace) phaseEvents(component string) (events []string) {
 
 func eachCommand(t *testing.T, files map[string]string, test func(w *workspace, command, instance string)) {
 	t.Helper()
-	for command, instance := range map[string]string{"apply": "", "promote": "", "fan-out": "", "run": "", "pr-env": "pr-7/"} {
+	someCommands(t, everyCommand, files, test)
+}
+
+var everyCommand = []string{"apply", "promote", "fan-out", "run", "pr-env"}
+
+// someCommands tests the commands of inCI, and in the soak every command.
+func someCommands(t *testing.T, inCI []string, files map[string]string, test func(w *workspace, command, instance string)) {
+	t.Helper()
+	for _, command := range everyCommand {
+		if !testenv.Soak && !slices.Contains(inCI, command) {
+			continue
+		}
+		instance := map[string]string{"pr-env": "pr-7/"}[command]
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			test(newWorkspace(t, files), command, instance)
 		})
 	}
+}
+
+// gatedCommands returns commands, each with the flags that make it wait for an approval.
+func gatedCommands() map[string]string {
+	if testenv.Soak {
+		return map[string]string{"apply": "", "promote": "--gate go", "fan-out": "--gate go"}
+	}
+	return map[string]string{"apply": ""}
 }
 
 // component has one phase for each argument.
