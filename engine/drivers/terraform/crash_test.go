@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http/httptest"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -18,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/unpushed"
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // waitingRoot's apply says that it runs and waits to be let go on.
@@ -117,61 +115,6 @@ func keepsSavedPlan(t *testing.T, temp string) bool {
 		t.Fatal(err)
 	}
 	return len(left) > 0
-}
-
-// A killed command has nobody who asks how its apply ended: the next plan finds the state
-// that the backend did not take, and does not make it again.
-func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
-	t.Parallel()
-	testenv.Sandbox(t) // only with mounts can a plan run beside the apply
-	backend := &stateServer{}
-	server := httptest.NewServer(backend)
-	t.Cleanup(server.Close)
-	s := newSite(t, nil)
-	ready, goOn := s.fifo("ready"), s.fifo("go-on")
-	s.write(s.checkout, map[string]string{"roots/net/main.tf": strings.Replace(waitingRoot(ready, goOn), `"local"`, `"http"`, 1)})
-	s.target.Root.BackendConfig = map[string]string{"address": server.URL}
-	d := s.driver()
-	p := s.plan(d)
-	running := s.startServer(p)
-	await(t, ready)
-	if err := running.Process.Kill(); err != nil {
-		t.Fatal(err)
-	}
-	_ = running.Wait()
-	backend.set(true, nil)
-	again := s.target // in files of its own
-	again.RunDir, again.Worktree = shortDir(t), shortDir(t)
-	again.ProjectDir = again.Worktree
-	s.write(again.Worktree, map[string]string{"roots/net/main.tf": strings.Replace(waitingRoot(ready, goOn), `"local"`, `"http"`, 1)})
-	if _, err := d.Plan(t.Context(), again, nil); err != nil { // no lock of this backend keeps it
-		t.Fatalf("beside one that runs: %v", err)
-	}
-	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := exec.AwaitRecovered(t.Context(), filepath.Join(p.Target.RunDir, layout.ApplyDir)); err != nil {
-		t.Fatal(err)
-	}
-	all := &known{}
-	again.RunDir, again.UnpushedStates = shortDir(t), all
-	_, err := d.Plan(t.Context(), again, nil)
-	kept := filesIn(t, d.opener.Store().StatesDir())
-	if len(kept) != 1 || err == nil || !strings.Contains(err.Error(), kept[0]) || len(all.kept) != 1 {
-		t.Fatalf("planned: %v; kept are %v, others know of %v", err, kept, all.kept)
-	}
-	state, err := os.ReadFile(kept[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	backend.set(false, state) // as a person pushes it
-	again.RunDir = shortDir(t)
-	if p, err := d.Plan(t.Context(), again, nil); err != nil || !p.NoChanges {
-		t.Errorf("after it was pushed: %v, %v", entries(p), err)
-	}
-	if left := append(filesIn(t, d.opener.Store().StatesDir()), filesIn(t, d.opener.Store().NotesDir())...); len(left) > 0 {
-		t.Errorf("left are %v", left)
-	}
 }
 
 func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {

@@ -12,7 +12,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 func TestAGroupOfRootsThatWereAppliedAloneChangesOnlyWhatChanged(t *testing.T) {
@@ -152,4 +154,23 @@ func TestAGroupsPlanIsAppliedOnce(t *testing.T) {
 	if err != nil || !found || statuses(out) != "net applied, app applied" || text(out.Members[0].Outputs["cidr"].Value) != `"10.0.0.0/8"` {
 		t.Errorf("recovered %s, %v, %v", statuses(out), found, err)
 	}
+}
+
+func TestAGroupWhoseToolIsKilledGivesBackWhatItWroteAndSaysThatItMayBeLess(t *testing.T) {
+	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
+	files := groupRoots()
+	files["roots/app/main.tf"] = failing("kill -9 $PPID")
+	s := newSite(t, files)
+	// Behind a wall it is the first process of its name space, which none in it ends.
+	none, err := exec.DetectWall(t.Context(), exec.WallNone)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := s.grouper(func(c *Config) { c.Wall = none })
+	out := s.applyGroup(g, s.planGroup(g, s.netAndApp()))
+	if !asKilled(t, out) || !out.Unknown || !strings.Contains(out.Error, "137") {
+		t.Errorf("%s: %+v", statuses(out), out)
+	}
+	s.noLeftovers()
 }

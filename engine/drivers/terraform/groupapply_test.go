@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -129,25 +128,6 @@ func asKilled(t *testing.T, out engine.GroupOutcome) bool {
 		return statuses(out) == "net failed, app failed"
 	}
 	return slices.Contains([]string{"net applied, app partial", "net partial, app partial"}, statuses(out))
-}
-
-func TestAGroupWhoseToolIsKilledGivesBackWhatItWroteAndSaysThatItMayBeLess(t *testing.T) {
-	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
-	files := groupRoots()
-	files["roots/app/main.tf"] = failing("kill -9 $PPID")
-	s := newSite(t, files)
-	// Behind a wall it is the first process of its name space, which none in it ends.
-	none, err := exec.DetectWall(t.Context(), exec.WallNone)
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := s.grouper(func(c *Config) { c.Wall = none })
-	out := s.applyGroup(g, s.planGroup(g, s.netAndApp()))
-	if !asKilled(t, out) || !out.Unknown || !strings.Contains(out.Error, "137") {
-		t.Errorf("%s: %+v", statuses(out), out)
-	}
-	s.noLeftovers()
 }
 
 func TestAGroupIsRefusedWhenAStateMovedSinceItsPlan(t *testing.T) {

@@ -24,7 +24,9 @@ state { method = method.aes_gcm.m }
 // Each kind of fallback that only the driver can see, on the real tool.
 func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
+	if testenv.Soak {
+		testenv.AlsoWithOpenTofu(t)
+	}
 	empty := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(empty.Close)
 	const overHTTP = "terraform {\n  backend \"http\" {}\n}\n"

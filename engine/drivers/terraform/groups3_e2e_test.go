@@ -87,7 +87,11 @@ func (s *s3Group) wantRecovered(g *Grouper, p engine.PlannedGroup) {
 func TestGroupsOnS3(t *testing.T) {
 	t.Parallel()
 	moto := testenv.StartMoto(t)
-	for _, lock := range []string{"use_lockfile", "dynamodb_table"} {
+	locks := []string{"use_lockfile"}
+	if testenv.Soak {
+		locks = append(locks, "dynamodb_table")
+	}
+	for _, lock := range locks {
 		t.Run("killed during a push with "+lock, func(t *testing.T) {
 			t.Parallel()
 			s := newS3Group(t, moto, strings.ReplaceAll(lock, "_", "-"), lock)
@@ -114,6 +118,17 @@ func TestGroupsOnS3(t *testing.T) {
 			}
 		})
 	}
+	t.Run("no lock", func(t *testing.T) {
+		t.Parallel()
+		s := newS3Group(t, moto, "unlocked", "")
+		p, err := s.grouper().PlanGroup(t.Context(), s.target, nil)
+		if err != nil || len(p.Fallbacks) != 2 || p.Fallbacks[0].Kind != report.FallbackBackend {
+			t.Errorf("got %+v, %v", p.Fallbacks, err)
+		}
+	})
+	if !testenv.Soak {
+		return
+	}
 	t.Run("every process killed between two pushes", func(t *testing.T) {
 		t.Parallel()
 		s := newS3Group(t, moto, "power", "use_lockfile")
@@ -133,14 +148,6 @@ func TestGroupsOnS3(t *testing.T) {
 			moto.S3(t, http.MethodDelete, "power/"+key+".tflock", "")
 		}
 		s.wantRecovered(g, p)
-	})
-	t.Run("no lock", func(t *testing.T) {
-		t.Parallel()
-		s := newS3Group(t, moto, "unlocked", "")
-		p, err := s.grouper().PlanGroup(t.Context(), s.target, nil)
-		if err != nil || len(p.Fallbacks) != 2 || p.Fallbacks[0].Kind != report.FallbackBackend {
-			t.Errorf("got %+v, %v", p.Fallbacks, err)
-		}
 	})
 	t.Run("a store that ignores conditional writes", func(t *testing.T) {
 		t.Parallel()

@@ -41,7 +41,11 @@ func (s *site) fresh(d *Driver) engine.Target {
 
 func inEachSandbox(t *testing.T, test func(t *testing.T, sandbox func(*Config))) {
 	t.Helper()
-	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
+	names := []string{exec.WallBwrap, exec.WallLandlock}
+	if testenv.Soak {
+		names = append(names, exec.WallUser, exec.WallNone)
+	}
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			wall := sandboxNamed(t, name)

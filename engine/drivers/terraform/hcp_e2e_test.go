@@ -83,7 +83,9 @@ func (s *site) trust(certificate *x509.Certificate) string {
 
 func TestACloudBlockAppliesLocallyOrIsRefused(t *testing.T) {
 	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
+	if testenv.Soak {
+		testenv.AlsoWithOpenTofu(t)
+	}
 	if testenv.RanOffline(t) {
 		return
 	}

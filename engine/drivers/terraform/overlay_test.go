@@ -137,7 +137,9 @@ output "got" { value = [module.a.all.cidr, module.a.all.added, module.b["x"].all
 
 func TestAReaderIsPlannedWithPlannedOutputs(t *testing.T) {
 	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
+	if testenv.Soak {
+		testenv.AlsoWithOpenTofu(t)
+	}
 	up := newSite(t, map[string]string{"roots/net/main.tf": upstreamCode})
 	up.write(up.state, map[string]string{"net.tfstate": upstreamState})
 	planned := up.plan(up.driver()).Outputs

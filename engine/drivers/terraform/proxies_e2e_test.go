@@ -34,7 +34,9 @@ const targetA = "resource \"probe_target\" \"a\" {\n  name  = \"a\"\n  value = \
 
 func TestTheProxyReportsACrashAndRepeatsNoApply(t *testing.T) {
 	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
+	if testenv.Soak {
+		testenv.AlsoWithOpenTofu(t)
+	}
 	crash := func(direct bool) (planner, message string) {
 		s := newSite(t, nil)
 		d := s.proxyingCode(targetA)

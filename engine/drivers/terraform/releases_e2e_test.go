@@ -3,8 +3,6 @@
 package terraform
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -39,29 +37,5 @@ output "release" { value = var.release }`,
 	}
 	if found, err := d.Inspect(t.Context(), s.fresh(d)); err != nil || found.Stored.Resources != 1 {
 		t.Errorf("the state: %+v, %v", found.Stored, err)
-	}
-}
-
-// The console of this release takes no lock.
-func TestAGroupLocksItsStatesWithNewerTerraform(t *testing.T) {
-	t.Parallel()
-	newer := func(c *Config) { c.Binary = testenv.Terraform(t, "1.15") }
-	groupMeetsALock(t, newer)
-
-	// A second prompt can hang, and app has two variables without a default.
-	s := newSite(t, groupRoots())
-	g := s.grouper(newer)
-	p := s.planGroup(g, s.netAndApp())
-	if out := s.applyGroup(g, p); statuses(out) != "net applied, app applied" {
-		t.Fatalf("%s: %s", statuses(out), out.Error)
-	}
-	logs, err := filepath.Glob(filepath.Join(p.Target.RunDir, "members", "*", "hold", "*", "stdout"))
-	if len(logs) != 2 {
-		t.Fatalf("want the output of two locks, got %q, %v", logs, err)
-	}
-	for _, log := range logs {
-		if output, err := os.ReadFile(log); strings.Count(string(output), "Enter a value") != 1 {
-			t.Errorf("want one prompt, got %q, %v", output, err)
-		}
 	}
 }

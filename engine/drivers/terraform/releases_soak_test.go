@@ -4,6 +4,7 @@ package terraform
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,4 +38,28 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 		t.Fatalf("the state did not move: %v\n%s", err, state)
 	}
 	ship(byDefault)
+}
+
+// The console of this release takes no lock.
+func TestAGroupLocksItsStatesWithNewerTerraform(t *testing.T) {
+	t.Parallel()
+	newer := func(c *Config) { c.Binary = testenv.Terraform(t, "1.15") }
+	groupMeetsALock(t, newer)
+
+	// A second prompt can hang, and app has two variables without a default.
+	s := newSite(t, groupRoots())
+	g := s.grouper(newer)
+	p := s.planGroup(g, s.netAndApp())
+	if out := s.applyGroup(g, p); statuses(out) != "net applied, app applied" {
+		t.Fatalf("%s: %s", statuses(out), out.Error)
+	}
+	logs, err := filepath.Glob(filepath.Join(p.Target.RunDir, "members", "*", "hold", "*", "stdout"))
+	if len(logs) != 2 {
+		t.Fatalf("want the output of two locks, got %q, %v", logs, err)
+	}
+	for _, log := range logs {
+		if output, err := os.ReadFile(log); strings.Count(string(output), "Enter a value") != 1 {
+			t.Errorf("want one prompt, got %q, %v", output, err)
+		}
+	}
 }

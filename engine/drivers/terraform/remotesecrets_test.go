@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 const (
@@ -73,14 +75,18 @@ func TestASecretOfAnotherProjectStaysHidden(t *testing.T) {
 		rotate, drop bool
 		now          string
 		hides, shows string
+		soak         bool
 	}{
 		"transformed":         {now: "input = [upper(local.far.token)]\ntriggers_replace = local.far.host", hides: strings.ToUpper(foreignToken), shows: foreignHost},
 		"through a second":    {now: "input = local.far.inbox\ntriggers_replace = local.far.zone", hides: "hush-from-beyond", shows: "zone-of-beyond"},
 		"before a rotation":   {applied: "input = local.far.token", rotate: true, now: `input = "the-new-value"`, hides: foreignToken, shows: "the-new-value"},
-		"after the last read": {applied: "input = upper(local.far.token)", drop: true, now: `input = "the-new-value"`, hides: strings.ToUpper(foreignToken), shows: "the-new-value"},
-		"a plain old value":   {applied: "input = local.far.host", now: "input = local.far.zone", hides: foreignToken, shows: foreignHost},
+		"after the last read": {applied: "input = upper(local.far.token)", drop: true, now: `input = "the-new-value"`, hides: strings.ToUpper(foreignToken), shows: "the-new-value", soak: true},
+		"a plain old value":   {applied: "input = local.far.host", now: "input = local.far.zone", hides: foreignToken, shows: foreignHost, soak: true},
 		"a key of a secret":   {now: "for_each = local.far.users", hides: foreignToken, shows: "the-first-user"},
 	} {
+		if tt.soak && !testenv.Soak {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newForeignSite(t)

@@ -16,9 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// repeating has a password that two providers repeat without its mark: in IDs, in computed values and in tags_all.
+// repeating has a password that a provider repeats without its mark, in IDs and in computed values.
 const repeating = backend + `
-provider "aws" {}
 resource "random_password" "p" {
   length  = 16
   special = false
@@ -27,16 +26,20 @@ resource "random_id" "link" {
   prefix      = "https://example.com/${random_password.p.result}/"
   byte_length = %d
 }
-resource "aws_sns_topic" "alerts" {
-  name = "alerts"
-  tags = { Size = "%[1]d", Pairing = random_password.p.result }
-}
 output "link" { value = random_id.link.hex }
 output "password" {
   value     = random_password.p.result
   sensitive = true
 }
 %s`
+
+// repeatingTags has that password in tags_all.
+const repeatingTags = `provider "aws" {}
+resource "aws_sns_topic" "alerts" {
+  name = "alerts"
+  tags = { Size = "%d", Pairing = random_password.p.result }
+}
+`
 
 const readingRepeats = backend + `
 variable "link" {}
@@ -55,7 +58,11 @@ resource "terraform_data" "encoded" {
 func TestRepeatedSecretsOfRealProvidersStayHidden(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": fmt.Sprintf(repeating, 4, `resource "random_pet" "old" { prefix = random_password.p.result }`)})
-	s.target.Credentials = testenv.StartMoto(t).Env()
+	// The AWS provider is slow to install and to start, so only the soak uses it.
+	if testenv.Soak {
+		s.target.Credentials = testenv.StartMoto(t).Env()
+		s.write(s.checkout, map[string]string{"roots/net/tags.tf": fmt.Sprintf(repeatingTags, 4)})
+	}
 	d := s.proxying(testenv.Providers(t))
 	outputs := s.apply(d, s.plan(d)).Outputs
 	password, _ := outputs["password"].Value.Text()
@@ -94,7 +101,12 @@ func TestRepeatedSecretsOfRealProvidersStayHidden(t *testing.T) {
 	}
 
 	s.write(s.checkout, map[string]string{"roots/net/main.tf": fmt.Sprintf(repeating, 8, "")})
-	p := shown(s.target, `"Pairing":"(sensitive)","Size":"8"`, `"object":"(sensitive)-`, `"before":"(sensitive)`)
+	masked := []string{`"object":"(sensitive)-`, `"before":"(sensitive)`}
+	if testenv.Soak {
+		s.write(s.checkout, map[string]string{"roots/net/tags.tf": fmt.Sprintf(repeatingTags, 8)})
+		masked = append(masked, `"Pairing":"(sensitive)","Size":"8"`)
+	}
+	p := shown(s.target, masked...)
 	if p.Unhidden == nil || *p.Unhidden.Part.Member.PlanDigest != *p.Part.Member.PlanDigest {
 		t.Errorf("the plan from before the hiding is %+v", p.Unhidden)
 	}

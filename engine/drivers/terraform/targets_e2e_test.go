@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // become gives the root another value to want.
@@ -50,13 +51,14 @@ func TestATargetThatMovedSinceTheApprovalIsNotCovered(t *testing.T) {
 		entries []string
 		status  cover.Status
 		why     string
+		inCI    bool
 	}{
 		"nobody moved it": {
-			move: func(cloud) {}, entries: []string{"update probe_target.t"}, status: cover.Covered,
+			move: func(cloud) {}, entries: []string{"update probe_target.t"}, status: cover.Covered, inCI: true,
 		},
 		"to another value": {
 			move:    func(c cloud) { c.move("t", func(o map[string]any) { o["value"] = "somebody else's" }) },
-			entries: []string{"update probe_target.t"}, status: cover.Uncovered, why: "value",
+			entries: []string{"update probe_target.t"}, status: cover.Uncovered, why: "value", inCI: true,
 		},
 		"and moved it back": {
 			move:    func(c cloud) { c.put("t.json", strings.Replace(string(was), `"serial":1`, `"serial":3`, 1)) },
@@ -77,6 +79,9 @@ func TestATargetThatMovedSinceTheApprovalIsNotCovered(t *testing.T) {
 			move: func(c cloud) { c.put("t.fixed", "") }, entries: []string{"replace probe_target.t"}, status: cover.Uncovered, why: "replace",
 		},
 	} {
+		if !tc.inCI && !testenv.Soak {
+			continue
+		}
 		c.put("t.json", string(was))
 		c.remove("t.fixed")
 		tc.move(c)
@@ -109,11 +114,15 @@ func TestAnApplyThatFailsHalfWayKeepsWhatItMade(t *testing.T) {
 		second string   // what the cloud has then
 		rest   []string // the next plan
 		status cover.Status
+		soak   bool
 	}{
-		"before create": {second: "gone", rest: []string{"create probe_target.second", "no-op probe_target.first"}, status: cover.Covered},
+		"before create": {second: "gone", rest: []string{"create probe_target.second", "no-op probe_target.first"}, status: cover.Covered, soak: true},
 		// What was made broken is replaced, and nobody was asked about that.
 		"after create": {second: "after 1", rest: []string{"no-op probe_target.first", "replace probe_target.second"}, status: cover.Uncovered},
 	} {
+		if tc.soak && !testenv.Soak {
+			continue
+		}
 		t.Run(fails, func(t *testing.T) {
 			t.Parallel()
 			s, d, c := newCloudSite(t, twoTargets)

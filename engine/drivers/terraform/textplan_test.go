@@ -14,7 +14,9 @@ import (
 
 func TestTextPlanRendersWithoutItsCheckout(t *testing.T) {
 	t.Parallel()
-	testenv.AlsoWithOpenTofu(t)
+	if testenv.Soak {
+		testenv.AlsoWithOpenTofu(t)
+	}
 	s := newSite(t, map[string]string{
 		"roots/net/main.tf":   backend + `module "m" { source = "./m" }`,
 		"roots/net/m/main.tf": `resource "terraform_data" "a" { input = "uses credential-value" }`,
