@@ -144,6 +144,7 @@ func (n namespace) upgradesKeepTheSandbox() {
 func TestChart(t *testing.T) {
 	t.Parallel()
 	cluster := testenv.StartKubernetes(t)
+	inCI := []string{"default-restricted", "bwrap-privileged", "setup-restricted"}
 	for name, c := range map[string]struct {
 		level   string
 		args    []string
@@ -159,6 +160,9 @@ func TestChart(t *testing.T) {
 		"ca-restricted":       {"restricted", []string{"-f", values + "sqlite.values.yaml", "-f", examples + "private-ca.yaml"}, ""},
 		"setup-restricted":    {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
 	} {
+		if !testenv.Soak && !slices.Contains(inCI, name) {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := newNamespace(t, cluster, c.level)
@@ -181,18 +185,20 @@ func TestChart(t *testing.T) {
 			}
 		})
 	}
-	t.Run("sandbox", func(t *testing.T) {
-		t.Parallel()
-		newNamespace(t, cluster, "privileged").upgradesKeepTheSandbox()
-	})
 	t.Run("pools", func(t *testing.T) {
 		t.Parallel()
 		newNamespace(t, cluster, "restricted").upgradesToPools()
 	})
-	t.Run("long-names", func(t *testing.T) {
-		t.Parallel()
-		newNamespace(t, cluster, "restricted").shortensNames()
-	})
+	if testenv.Soak {
+		t.Run("sandbox", func(t *testing.T) {
+			t.Parallel()
+			newNamespace(t, cluster, "privileged").upgradesKeepTheSandbox()
+		})
+		t.Run("long-names", func(t *testing.T) {
+			t.Parallel()
+			newNamespace(t, cluster, "restricted").shortensNames()
+		})
+	}
 	t.Run("upgrade", func(t *testing.T) {
 		t.Parallel()
 		n := newNamespace(t, cluster, "privileged")

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -120,13 +121,18 @@ func TestGitLabWaves(t *testing.T) {
 	if w.repo.StartedBy("ci/green/"+w.tip()) == 0 {
 		t.Fatal("the green tag started no pipeline")
 	}
-	g.run(w.tip(), jobs{wave1: false, wave2: false}, tag)
-	w.wantPartlyApplied()
+	if testenv.Soak { // the first wave fails, and its job is retried
+		g.run(w.tip(), jobs{wave1: false, wave2: false}, tag)
+		w.wantPartlyApplied()
 
-	w.repair()
-	g.retry(jobs{wave1: true}, wave1)
-	g.retry(jobs{wave2: false}, wave2)
-	w.wantResumed(wave1 + "/.chant/pr")
+		w.repair()
+		g.retry(jobs{wave1: true}, wave1)
+		g.retry(jobs{wave2: false}, wave2)
+		w.wantResumed(wave1 + "/.chant/pr")
+	} else {
+		w.repair()
+		g.run(w.tip(), jobs{wave1: true, wave2: false}, tag)
+	}
 	digest := w.wantWaiting(wave2 + "/.chant/pr").Waves[1].Digest
 	w.chant("approve pr-1 release-wave-2 --plan " + digest.String() + " --approver gitlab@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":bob")
 	g.run(w.tip(), jobs{"comment": true, "scheduled-apply": true, "chant-ci-green": true}, "CI_COMMIT_BRANCH=main", "CI_PIPELINE_SOURCE=schedule")

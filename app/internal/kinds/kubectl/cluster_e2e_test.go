@@ -40,13 +40,13 @@ func TestCluster(t *testing.T) {
 	c := startCluster(t)
 	cases := map[string]func(cluster, *testing.T){
 		"conformance": cluster.conformance, "prune": cluster.prune, "errors": cluster.errors,
-		"recreate": cluster.recreate, "removal": cluster.removal, "move": cluster.move,
-		"wait": cluster.waiting, "job": cluster.job, "upstream": cluster.upstream,
+		"wait": cluster.waiting, "upstream": cluster.upstream,
 	}
 	if testenv.Soak {
 		maps.Copy(cases, map[string]func(cluster, *testing.T){
 			"application": cluster.application, "ownership": cluster.ownership, "limited rights": cluster.limitedRights,
 			"takeover": cluster.takeover, "delete races": cluster.deleteRaces,
+			"recreate": cluster.recreate, "removal": cluster.removal, "move": cluster.move, "job": cluster.job,
 			"first rollout": cluster.firstRollout, "expiring job": cluster.expiringJob,
 		})
 	}
