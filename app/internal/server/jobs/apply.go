@@ -261,6 +261,7 @@ func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *app
 	j := w.Facts.Reopen(in.Site.Repo, stored)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal = w.journal(j, s, in.Site)
+	in.SharedJournal = j.Shared()
 	in.Dir = a.Dir
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Stage, in, a) })
 	var held *lease.Held

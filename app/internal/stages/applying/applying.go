@@ -73,6 +73,8 @@ type ApplyInput struct {
 	// Unattended is set if a server started the apply. Running a commit again then does not count as a user's
 	// request to retry its interrupted steps.
 	Unattended bool
+	// SharedJournal is set if replicas on other machines store their applies in the same database.
+	SharedJournal bool
 
 	repair  *record.Repair
 	overlap Overlap

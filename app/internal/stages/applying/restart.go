@@ -41,8 +41,7 @@ func (rn *runner) reopen(ctx context.Context) error {
 	a := rn.apply
 	missing := plansMissing(a)
 	// A database that replicas do not share can reach another machine only as a backup, which may be outdated.
-	shared, tells := rn.in.Journal.(interface{ Shared() bool })
-	a.fromBackup = !tells || !shared.Shared()
+	a.fromBackup = !rn.in.SharedJournal
 	if err := rn.checkOut(ctx, "tree-"+rn.NewID()); err != nil {
 		return err
 	}
