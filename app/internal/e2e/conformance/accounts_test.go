@@ -67,7 +67,7 @@ func accounts() []conform {
 func githubAPI() []conform {
 	only := onlyOn(engine.GitHub, "it is about GitHub's API")
 	return []conform{
-		{name: "a GraphQL rate limit with status 200 delays a command", lacking: only, alone: &setup{}, run: func(w *world) {
+		{name: "a GraphQL rate limit with status 200 delays a command", soak: true, lacking: only, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
 			w.forge.Faults.GraphQLLimit("RATE_LIMIT", "1", 1)
@@ -76,7 +76,7 @@ func githubAPI() []conform {
 				w.t.Error("the limit was treated as a failure")
 			}
 		}},
-		{name: "a merge without its commit ID is not taken for a direct push", lacking: only, run: func(w *world) {
+		{name: "a merge without its commit ID is not taken for a direct push", soak: true, lacking: only, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			w.repo.ForceAPIVersion("2026-03-10")

@@ -31,7 +31,7 @@ func approvals() []conform {
 			w.forges(map[string]string{path: w.onLedger(path) + "\n" + string(revocation.Line())})
 			w.unapproved(pr)
 		}},
-		{name: "a quorum needs two people", policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
+		{name: "a quorum needs two people", soak: true, policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.reacted(pr, w.says(w.alice, pr, line), "+1")
@@ -184,7 +184,7 @@ func approvers() []conform {
 			w.status(pr.Head(), "chant/apply", "pending", "not covered")
 			w.holds("first")
 		}},
-		{name: "an account that is gone approves nothing", run: func(w *world) {
+		{name: "an account that is gone approves nothing", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			dora := w.forge.User("dora")
 			w.repo.SetPermission(dora, "write")

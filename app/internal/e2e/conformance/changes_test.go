@@ -65,7 +65,7 @@ func changes() []conform {
 			}
 			w.planned(pr)
 		}},
-		{name: "a branch that is pushed over is planned as it is now", run: func(w *world) {
+		{name: "a branch that is pushed over is planned as it is now", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			other := must(w.repo.Commit("elsewhere", to("third"), w.bob))(w.t)
@@ -76,7 +76,7 @@ func changes() []conform {
 			w.noted(pr, "third")
 			w.unapproved(pr)
 		}},
-		{name: "a pull request that is opened again keeps its plan and its approval", run: func(w *world) {
+		{name: "a pull request that is opened again keeps its plan and its approval", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			if err := pr.Close(w.bob); err != nil {
@@ -105,7 +105,7 @@ func changes() []conform {
 			w.green(w.merges(pr, "merge"))
 			w.applied(pr, "second")
 		}},
-		{name: "a repository transferred on the way keeps its approvals and records", run: func(w *world) {
+		{name: "a repository transferred on the way keeps its approvals and records", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			w.repo.Transfer("other")

@@ -30,7 +30,7 @@ func claims() []conform {
 			w.status(sha, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
-		{name: "a push by an unknown account needs two people", policy: reviewed, run: func(w *world) {
+		{name: "a push by an unknown account needs two people", soak: true, policy: reviewed, run: func(w *world) {
 			w.begins()
 			other := w.unrelated()
 			hidden := w.writer("hidden")
@@ -44,7 +44,7 @@ func claims() []conform {
 			w.status(sha, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
-		{name: "an account that pushes to a pull request in its author's name is an author", policy: reviewed, run: func(w *world) {
+		{name: "an account that pushes to a pull request in its author's name is an author", soak: true, policy: reviewed, run: func(w *world) {
 			pusher := w.writer("colleague")
 			must(w.repo.Commit("own", to("second"), w.bob))(w.t)
 			pr := must(w.repo.OpenPullRequest(w.bob, "own", "main", "Change"))(w.t)
@@ -58,7 +58,7 @@ func claims() []conform {
 			w.says(w.alice, pr, line)
 			w.applied(pr, "third")
 		}},
-		{name: "a renamed author is still the author, and a renamed approver still counts", policy: reviewed, run: func(w *world) {
+		{name: "a renamed author is still the author, and a renamed approver still counts", soak: true, policy: reviewed, run: func(w *world) {
 			author, approver := w.writer("single"), w.writer("junior")
 			must(w.repo.Commit("own", to("second"), author))(w.t)
 			own := must(w.repo.OpenPullRequest(author, "own", "main", "Change"))(w.t)

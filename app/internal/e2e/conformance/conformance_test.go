@@ -24,6 +24,8 @@ type conform struct {
 	policy  policy
 	// everyForge makes CI run the case on every forge, because the adapters differ there.
 	everyForge bool
+	// soak leaves the case out of CI, because it is a variant of another test.
+	soak bool
 	// alone: it has a forge and a server of its own.
 	alone *setup
 	// elsewhere: its repository is not one that is served.
@@ -44,12 +46,14 @@ func (c conform) slug() string {
 	return "acme/" + strings.Trim(regexp.MustCompile(`[^a-z0-9]+`).ReplaceAllString(strings.ToLower(c.name), "-"), "-")
 }
 
+func (c conform) inLevel() bool { return !c.soak || testenv.Soak }
+
 // casesOn returns the cases to run on the nth forge. CI runs a case on the first forge that has its
 // feature, and the soak repeats it on the others.
 func casesOn(n int) (selected []conform) {
 	for _, c := range cases() {
 		hasFeature := func(d dialect) bool { return c.lacking[d.kind] == "" }
-		if !hasFeature(dialects()[n]) {
+		if !hasFeature(dialects()[n]) || !c.inLevel() {
 			continue
 		}
 		first := slices.IndexFunc(dialects(), hasFeature) == n
@@ -72,7 +76,7 @@ func TestEveryCaseRunsOnAForge(t *testing.T) {
 	t.Parallel()
 	selected := slices.Concat(casesOn(0), casesOn(1), casesOn(2))
 	for _, c := range cases() {
-		if !slices.ContainsFunc(selected, func(s conform) bool { return s.name == c.name }) {
+		if c.inLevel() && !slices.ContainsFunc(selected, func(s conform) bool { return s.name == c.name }) {
 			t.Errorf("%q runs on no forge", c.name)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // deliveries are what can become of one on its way.
 func deliveries() []conform {
 	return []conform{
-		{name: "every delivery doubled comes to the same", run: func(w *world) {
+		{name: "every delivery doubled comes to the same", soak: true, run: func(w *world) {
 			w.relay.route(w.repo.ID, always(twice))
 			pr := w.propose("second")
 			w.approved(pr)
@@ -55,7 +55,7 @@ func deliveries() []conform {
 			w.sweep()
 			w.applied(pr, "second")
 		}},
-		{name: "deliveries that come after the merge do no harm", run: func(w *world) {
+		{name: "deliveries that come after the merge do no harm", soak: true, run: func(w *world) {
 			w.relay.route(w.repo.ID, always(late))
 			pr := w.propose("second")
 			must(pr.Merge("merge", w.alice))(w.t)

@@ -33,13 +33,13 @@ func (w *world) land() (*forgetest.Pull, string) {
 // greens are what CI says, in the words of each forge.
 func greens() []conform {
 	return slices.Concat(checkOrigins(), rejectedPushes(), []conform{
-		{name: "a commit without its required check is not green", run: func(w *world) {
+		{name: "a commit without its required check is not green", soak: true, run: func(w *world) {
 			pr, sha := w.land()
 			must(w.repo.SetCheck(sha, "lint", "completed", "success"))(w.t)
 			w.hint()
 			w.waits(pr, sha)
 		}},
-		{name: "a check that runs is not green yet", run: func(w *world) {
+		{name: "a check that runs is not green yet", soak: true, run: func(w *world) {
 			pr, sha := w.land()
 			w.check(sha, "in_progress", "")
 			w.waits(pr, sha)
@@ -55,19 +55,19 @@ func greens() []conform {
 			w.green(sha)
 			w.applied(pr, "second")
 		}},
-		{name: "a cancelled check is not green", run: func(w *world) {
+		{name: "a cancelled check is not green", soak: true, run: func(w *world) {
 			pr, sha := w.land()
 			w.check(sha, "completed", "cancelled")
 			w.waits(pr, sha)
 		}},
-		{name: "a skipped check is not green", lacking: lacking{
+		{name: "a skipped check is not green", soak: true, lacking: lacking{
 			engine.Forgejo: "Forgejo 11 reports a skipped job as one that passed",
 		}, run: func(w *world) {
 			pr, sha := w.land()
 			w.check(sha, "completed", "skipped")
 			w.waits(pr, sha)
 		}},
-		{name: "a re-run that fails takes green back before the gate opens", run: func(w *world) {
+		{name: "a re-run that fails takes green back before the gate opens", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			sha := w.merges(pr, "merge")
@@ -90,7 +90,7 @@ func greens() []conform {
 			w.hint()
 			w.waits(pr, sha)
 		}},
-		{name: "a green tag that was deleted comes back", run: func(w *world) {
+		{name: "a green tag that was deleted comes back", soak: true, run: func(w *world) {
 			pr, sha := w.land()
 			w.green(sha)
 			w.applied(pr, "second")

@@ -12,7 +12,7 @@ import (
 // journeys are the loop as it is meant to go, in each of its ways.
 func journeys() []conform {
 	return slices.Concat([]conform{
-		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", policy: policy{real: true}, run: func(w *world) {
+		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", soak: true, policy: policy{real: true}, run: func(w *world) {
 			seed := w.propose("seed")
 			w.status(seed.Head(), "chant/plan", "success", "1 root")
 			w.approved(seed)
@@ -59,7 +59,7 @@ func journeys() []conform {
 			w.status(head, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
-		{name: "what nobody approved waits, and is approved when it is green", run: func(w *world) {
+		{name: "what nobody approved waits, and is approved when it is green", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			sha := w.merges(pr, "squash")

@@ -27,7 +27,7 @@ func lateComments() []conform {
 				w.t.Errorf("it would end a hold from before it was read: %s", line.Line())
 			}
 		}},
-		{name: "a late approval counts for the plan before a push", run: func(w *world) {
+		{name: "a late approval counts for the plan before a push", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.saysUnheard(pr, w.line(pr, opOf(pr)))
 			w.relay.route(w.repo.ID, always(late))
@@ -38,7 +38,7 @@ func lateComments() []conform {
 			w.green(sha)
 			w.applied(pr, "second")
 		}},
-		{name: "a late approval counts after the record of the merge", alone: &setup{}, run: func(w *world) {
+		{name: "a late approval counts after the record of the merge", soak: true, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.forge.LagReads(1000)
@@ -57,7 +57,7 @@ func lateComments() []conform {
 			w.line(pr, greenOp(sha))
 			w.holds("first")
 		}},
-		{name: "late comments count in the order of their posting", run: func(w *world) {
+		{name: "late comments count in the order of their posting", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.saysUnheard(pr, "chant revoke")
@@ -65,7 +65,7 @@ func lateComments() []conform {
 			w.green(w.merges(pr, "merge"))
 			w.applied(pr, "second")
 		}},
-		{name: "a comment that is edited after the merge does not approve", run: func(w *world) {
+		{name: "a comment that is edited after the merge does not approve", soak: true, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			c := w.saysUnheard(pr, "Looks right.")

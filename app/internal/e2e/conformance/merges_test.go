@@ -55,7 +55,7 @@ func mergeCases() []conform {
 				w.t.Errorf("got %+v, want it approved and merged by carol", m)
 			}
 		}},
-		{name: "a merge that looked like a push excludes its author and is completed", policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
+		{name: "a merge that looked like a push excludes its author and is completed", soak: true, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			pr := w.propose("second")
 			must(w.forge.As(w.carol).Review(pr, "APPROVE", ""))(w.t)
 			w.reacted(pr, w.says(w.carol, pr, w.line(pr, opOf(pr))), "+1")
@@ -69,11 +69,11 @@ func mergeCases() []conform {
 			w.noted(pr, ": applied")
 			w.holds("second")
 		}},
-		{name: "a rebase merge of several commits is the first apply", run: func(w *world) { w.rebasesThree("rebase") }},
+		{name: "a rebase merge of several commits is the first apply", soak: true, run: func(w *world) { w.rebasesThree("rebase") }},
 		{name: "a fast-forward merge train is matched with its merge request", lacking: lacking{engine.GitHub: noTrain, engine.Forgejo: noTrain}, run: func(w *world) {
 			w.rebasesThree("train")
 		}},
-		{name: "an approval outlasts an approved merge but not a push", policy: policy{real: true}, lacking: lacking{engine.GitLab: once, engine.Forgejo: once}, run: func(w *world) {
+		{name: "an approval outlasts an approved merge but not a push", soak: true, policy: policy{real: true}, lacking: lacking{engine.GitLab: once, engine.Forgejo: once}, run: func(w *world) {
 			first, second := w.addsResource("a"), w.addsResource("b")
 			w.approved(first)
 			w.approved(second)

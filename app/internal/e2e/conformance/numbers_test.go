@@ -24,7 +24,7 @@ func numbers() []conform {
 				w.t.Errorf("%d reads: %s", len(reads), strings.Join(reads, ", "))
 			}
 		}},
-		{name: "a settle under the review rule that changes nothing writes nothing and reads 3 times at most", alone: &setup{}, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
+		{name: "a settle under the review rule that changes nothing writes nothing and reads 3 times at most", soak: true, alone: &setup{}, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			if reads := w.settledQuietly(); len(reads) > 1 {

@@ -39,7 +39,7 @@ func (w *world) addCheck(o forgetest.Origin, sha, name, conclusion string) {
 // checkOrigins are the cases about which runs count, and which pipeline gets a status.
 func checkOrigins() []conform {
 	return []conform{
-		{name: "a run that the green tag started does not count", run: func(w *world) {
+		{name: "a run that the green tag started does not count", soak: true, run: func(w *world) {
 			const job = "ci / test (push)"
 			w.editDeclaration(func(ci, bot object) {
 				ci["green"].(object)["phases"], bot["gitlabTagPipelines"] = object{"check": []string{job}}, true
@@ -59,7 +59,7 @@ func checkOrigins() []conform {
 				w.t.Error("the commit was revoked")
 			}
 		}},
-		{name: "a job does not hide a failure in another workflow", lacking: allBut(engine.GitHub, "only GitHub leaves the workflow out of a check's name"), run: func(w *world) {
+		{name: "a job does not hide a failure in another workflow", soak: true, lacking: allBut(engine.GitHub, "only GitHub leaves the workflow out of a check's name"), run: func(w *world) {
 			pr, sha := w.land()
 			w.addCheck(forgetest.Origin{Workflow: "backend"}, sha, "test", "failure")
 			w.addCheck(forgetest.Origin{Workflow: "frontend"}, sha, "test", "success")
@@ -75,7 +75,7 @@ func checkOrigins() []conform {
 			w.spoof(w.carol, sha, "test")
 			w.awaitTag("green", sha)
 		}},
-		{name: "green commits older than the applied one are not read again", lacking: allBut(engine.GitHub, "the same on every forge"), run: func(w *world) {
+		{name: "green commits older than the applied one are not read again", soak: true, lacking: allBut(engine.GitHub, "the same on every forge"), run: func(w *world) {
 			older := must(w.repo.Head("main"))(w.t)
 			w.begins()
 			w.green(older)
@@ -115,7 +115,7 @@ func checkOrigins() []conform {
 			w.approved(pr)
 			becomes("success")
 		}},
-		{name: "greenOnMerge applies a merge without checks", lacking: allBut(engine.GitLab, "no checks are read, so one forge is enough"), run: func(w *world) {
+		{name: "greenOnMerge applies a merge without checks", soak: true, lacking: allBut(engine.GitLab, "no checks are read, so one forge is enough"), run: func(w *world) {
 			sha := w.editDeclaration(func(ci, bot object) { delete(ci, "green"); bot["greenOnMerge"] = true })
 			w.status(sha, "chant/apply", "success", "")
 			if ref := w.repo.RefOfPipeline(w.repo.PipelineOf(sha, "chant/apply")); ref != "main" {

@@ -20,7 +20,7 @@ func (w *world) pushRules(rules forgetest.PushRules) {
 // rejectedPushes are the cases in which the forge refuses a push.
 func rejectedPushes() []conform {
 	return []conform{
-		{name: "a rejected tag is reported, and other tags are still pushed", lacking: allBut(engine.GitHub, "only GitHub guards workflow files"), run: func(w *world) {
+		{name: "a rejected tag is reported, and other tags are still pushed", soak: true, lacking: allBut(engine.GitHub, "only GitHub guards workflow files"), run: func(w *world) {
 			workflow := func(text string) {
 				must(w.repo.Commit("main", map[string]string{".github/workflows/ci.yml": text}, w.alice))(w.t)
 			}

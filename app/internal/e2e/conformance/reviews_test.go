@@ -81,8 +81,8 @@ func reviewCases() []conform {
 			w.reviewReply(pr, 1, "more than one plan", w.line(pr, opOf(pr)))
 			w.hasApprovals(pr, 0)
 		}},
-		{name: "the approve button is refused after a later revoke or a lost history", lacking: gitLabOnly, policy: on, alone: &setup{}, run: staleReviews},
-		{name: "the approve button counts without its webhook", policy: on, alone: &setup{}, run: func(w *world) {
+		{name: "the approve button is refused after a later revoke or a lost history", soak: true, lacking: gitLabOnly, policy: on, alone: &setup{}, run: staleReviews},
+		{name: "the approve button counts without its webhook", soak: true, policy: on, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			w.relay.route(w.repo.ID, always(lost))
@@ -91,7 +91,7 @@ func reviewCases() []conform {
 			w.sweep()
 			w.noted(pr, "Approved by")
 		}},
-		{name: "the approve button approves only the environments that allow it", lacking: gitLabOnly, policy: policy{env: object{"components": []string{"app"}}}, run: reviewInThreeEnvs},
+		{name: "the approve button approves only the environments that allow it", soak: true, lacking: gitLabOnly, policy: policy{env: object{"components": []string{"app"}}}, run: reviewInThreeEnvs},
 		{name: "a plain approving review gets one hint", run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
@@ -102,7 +102,7 @@ func reviewCases() []conform {
 			w.hasApprovals(pr, 1)
 			w.reviewReply(pr, 1)
 		}},
-		{name: "a review gets no hint when no approval is needed", lacking: gitLabOnly, alone: &setup{}, run: func(w *world) {
+		{name: "a review gets no hint when no approval is needed", soak: true, lacking: gitLabOnly, alone: &setup{}, run: func(w *world) {
 			approved := w.propose("second")
 			w.approved(approved)
 			must(w.repo.Commit("docs", map[string]string{"README.md": "Docs.\n"}, w.bob))(w.t)

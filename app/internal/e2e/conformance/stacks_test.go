@@ -27,7 +27,7 @@ func stacks() []conform {
 	var all []conform
 	for _, c := range [][2]string{{forgetest.MergeAsOne, "merged as part of #2"}, {"merge", "superseded"}, {"squash", "superseded"}} {
 		method, ofLower := c[0], c[1]
-		all = append(all, conform{name: "approvals cover a stack that lands by " + method, lacking: onlyGitHub, run: func(w *world) {
+		all = append(all, conform{name: "approvals cover a stack that lands by " + method, soak: method != "squash", lacking: onlyGitHub, run: func(w *world) {
 			s, lower, upper := w.stack()
 			w.approved(lower)
 			w.approved(upper)
@@ -37,7 +37,7 @@ func stacks() []conform {
 		}})
 	}
 	return append(all, []conform{
-		{name: "a lower approval does not cover a stack", lacking: onlyGitHub, run: func(w *world) {
+		{name: "a lower approval does not cover a stack", soak: true, lacking: onlyGitHub, run: func(w *world) {
 			s, lower, upper := w.stack()
 			w.approved(lower)
 			sha := must(s.Merge(upper, "merge", w.alice))(w.t)
@@ -47,7 +47,7 @@ func stacks() []conform {
 			w.says(w.alice, upper, line)
 			w.applied(upper, "third")
 		}},
-		{name: "a stack lands layer by layer", lacking: onlyGitHub, run: func(w *world) {
+		{name: "a stack lands layer by layer", soak: true, lacking: onlyGitHub, run: func(w *world) {
 			s, lower, upper := w.stack()
 			w.approved(lower)
 			w.green(must(s.Merge(lower, "squash", w.alice))(w.t))

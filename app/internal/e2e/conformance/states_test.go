@@ -21,7 +21,7 @@ var gitLabOnly = lacking{engine.GitHub: forgeIndependent, engine.Forgejo: forgeI
 // states compare the note, the status, the plan page and `chant explain`.
 func states() []conform {
 	return []conform{
-		{name: "note, status, page and explain agree from the plan to the apply", lacking: gitLabOnly, run: walkStates},
+		{name: "note, status, page and explain agree from the plan to the apply", soak: true, lacking: gitLabOnly, run: walkStates},
 		{name: "a retargeted or closed pull request is not shown as approved", run: func(w *world) {
 			must(w.repo.Commit("release", map[string]string{"x": "1"}, w.alice))(w.t)
 			pr := w.propose("second")
@@ -36,7 +36,7 @@ func states() []conform {
 			w.succeeds(pr.Close(w.bob))
 			v.verdictIs("closed without a merge")
 		}},
-		{name: "revoke works while the declaration is invalid", lacking: gitLabOnly, policy: policy{env: object{"gate": "ship"}}, run: func(w *world) {
+		{name: "revoke works while the declaration is invalid", soak: true, lacking: gitLabOnly, policy: policy{env: object{"gate": "ship"}}, run: func(w *world) {
 			const declaration = "chant.workspace.json"
 			pr := w.propose("second")
 			w.approved(pr)

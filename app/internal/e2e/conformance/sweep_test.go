@@ -14,7 +14,7 @@ import (
 func sweeps() []conform {
 	unmetered := lacking{engine.Forgejo: "Forgejo has no API budget, so every sweep reads everything"}
 	return []conform{
-		{name: "an idle sweep costs one request and still finds what was lost", lacking: unmetered, alone: &setup{}, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
+		{name: "an idle sweep costs one request and still finds what was lost", soak: true, lacking: unmetered, alone: &setup{}, policy: policy{env: object{"requireReview": true}}, run: func(w *world) {
 			w.begins()
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
@@ -41,7 +41,7 @@ func sweeps() []conform {
 			w.sweep()
 			w.awaitTag("green", sha)
 		}},
-		{name: "a sweep finds a request for changes whose webhook was lost", alone: &setup{}, run: func(w *world) {
+		{name: "a sweep finds a request for changes whose webhook was lost", soak: true, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			w.relay.route(w.repo.ID, always(lost))

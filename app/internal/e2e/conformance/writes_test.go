@@ -137,7 +137,7 @@ func writes() []conform {
 			w.approved(pr)
 			w.once(pr)
 		}},
-		{name: "a server error on a read is tried again", run: func(w *world) {
+		{name: "a server error on a read is tried again", soak: true, run: func(w *world) {
 			w.forge.Faults.Fail(w.reading(1), 502, 2)
 			pr := w.propose("second")
 			w.approved(pr)
@@ -149,7 +149,7 @@ func writes() []conform {
 			w.approved(pr)
 			w.once(pr)
 		}},
-		{name: "a primary rate limit is waited out", run: func(w *world) {
+		{name: "a primary rate limit is waited out", soak: true, run: func(w *world) {
 			w.forge.Faults.PrimaryLimit(w.reading(1), 429, w.forge.Now().Add(time.Second), 1)
 			pr := w.propose("second")
 			w.approved(pr)

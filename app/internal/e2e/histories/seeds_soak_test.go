@@ -7,6 +7,7 @@ import "testing"
 func TestMoreHistoriesThatFoundFaults(t *testing.T) {
 	t.Parallel()
 	playSeeds(t, map[string]uint64{
+		"replacement applied as destroy":     20,
 		"another object destroyed":           18,
 		"known part of an unknown value":     142,
 		"another output value":               108,

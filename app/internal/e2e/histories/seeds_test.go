@@ -10,7 +10,6 @@ func TestHistoriesThatFoundFaults(t *testing.T) {
 	playSeeds(t, map[string]uint64{
 		"late push":                          10,
 		"own change in another pull request": 130,
-		"replacement applied as destroy":     20,
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAHotfixPassesAWaitingRoot(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
 		w.react = hosts[host](w)
@@ -34,7 +34,7 @@ func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 }
 
 func TestAHigherOrderWaitsForALowerOne(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`}, func(_ *world, files map[string]string) {
 			files["chant.config.json"] = strings.Replace(files["chant.config.json"], `"roots/a"`, `"roots/a", "order": 1`, 1)

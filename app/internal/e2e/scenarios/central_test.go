@@ -292,7 +292,7 @@ var centralCases = map[string]struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"a tightened rule holds for a waiting merge": {"only server", []string{`"prod"`}, noRules, func(w *world) {
+	"a tightened rule holds for a waiting merge": {"only server soak", []string{`"prod"`}, noRules, func(w *world) {
 		p, open := w.propose("a", "second"), w.propose("b", "second")
 		w.approves(p, "pr-1", "alice")
 		w.approves(open, "pr-2", "alice")
@@ -342,7 +342,7 @@ var centralCases = map[string]struct {
 		w.noted(p, "prod", refusal)
 		w.holds("a", "second")
 	}},
-	"undoing a refused move does not leave the rule": {"only server", []string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+	"undoing a refused move does not leave the rule": {"only server soak", []string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
 		const file = "chant.workspace.json"
 		before := forgetest.Must(w.repo.ReadFile("main", file))
 		moved := strings.NewReplacer(`["a"]`, `["none"]`, `["b"]`, `["a", "b"]`).Replace(before)

@@ -5,7 +5,7 @@ package scenarios_test
 import "testing"
 
 func TestARevokedEmptyPlanStopsTheNextChange(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{byRoot})
 		w.react = hosts[host](w)

@@ -143,7 +143,7 @@ var environmentScenarios = []struct {
 		w.status(p, "chant/apply", "success", "")
 		w.ship("prod", "a", "third")
 	}},
-	{"applyOnMerge is turned on without an approval", "only server", []string{prodOff}, func(w *world) {
+	{"applyOnMerge is turned on without an approval", "only server soak", []string{prodOff}, func(w *world) {
 		const step = "approve and merge a pull request with any edit to "
 		on, p := w.declare("on", prodOn), w.propose("a", "second")
 		w.approve(p, "prod", "pr-")
@@ -179,7 +179,7 @@ var environmentScenarios = []struct {
 		w.noted(next, "test", ": applied")
 		w.holds("b", "second")
 	}},
-	{"an environment without a second person is added without an approval", "server", []string{prodWithA}, func(w *world) {
+	{"an environment without a second person is added without an approval", "job", []string{prodWithA}, func(w *world) {
 		p := w.declare("add", prodWithA, testWithB+`, "minApprovals": 0`)
 		w.envs = append(w.envs, "test")
 		w.merge(p)

@@ -53,7 +53,7 @@ var fastForwards = []struct {
 		w.status(earlier, "chant/apply", "success", "applied: 1 root")
 		w.audited("pr-1", "pr-2", "pr-3")
 	}},
-	{"the author pulls the update into commits of their own", "job", `"applyBy": "root"`, func(w *world) {
+	{"the author pulls the update into commits of their own", "soak", `"applyBy": "root"`, func(w *world) {
 		p := w.propose("b", "second")
 		first := p.Head()
 		w.ship("prod", "a", "second")
@@ -68,7 +68,7 @@ var fastForwards = []struct {
 		w.holds("b", "fourth")
 		w.audited("pr-1", "pr-2")
 	}},
-	{"a revoked merge that becomes a second parent still waits", "server", `"applyBy": "root"`, func(w *world) {
+	{"a revoked merge that becomes a second parent still waits", "soak", `"applyBy": "root"`, func(w *world) {
 		w.ship("prod", "b", "second")
 		p, revoked := w.propose("b", "third"), w.propose("a", "second")
 		w.approve(revoked, "prod", "pr-")
@@ -86,7 +86,7 @@ var fastForwards = []struct {
 		w.status(revoked, "chant/apply", "success", "applied: 1 root")
 		w.holds("a", "second")
 	}},
-	{"a merge becomes a second parent before it is recorded", "job", `"applyBy": "root"`, func(w *world) {
+	{"a merge becomes a second parent before it is recorded", "soak", `"applyBy": "root"`, func(w *world) {
 		w.ship("prod", "b", "second")
 		p, hidden := w.propose("b", "third"), w.propose("a", "second")
 		w.approve(hidden, "prod", "pr-")

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAPullRequestSaysThatItsRootIsLeftOut(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		var config string
 		w := newWorld(t, host, []string{byRoot}, func(w *world, files map[string]string) {

@@ -55,11 +55,11 @@ func withChecks(_ *world, files map[string]string) {
 }
 
 var progress = []struct {
-	name, env string
-	edit      func(*world, map[string]string)
-	play      func(w *world)
+	name, hosts, env string
+	edit             func(*world, map[string]string)
+	play             func(w *world)
 }{
-	{"the declared branch is renamed", `"applyBy": "root"`, nil, func(w *world) {
+	{"the declared branch is renamed", "only server", `"applyBy": "root"`, nil, func(w *world) {
 		w.ship("prod", "a", "second")
 		earlier := w.propose("a", "third")
 		w.merge(earlier)
@@ -87,7 +87,7 @@ var progress = []struct {
 		w.status(earlier, "chant/apply", "success", "applied")
 		w.waitsFor(earlier, "")
 	}},
-	{"two pull requests have one head", `"blockMerge": true`, nil, func(w *world) {
+	{"two pull requests have one head", "only server", `"blockMerge": true`, nil, func(w *world) {
 		first := w.propose("a", "second")
 		w.check(w.repo.ForcePush("again", first.Head(), w.forge.User("bob")))
 		second := forgetest.Must(w.repo.OpenPullRequest(w.forge.User("bob"), "again", "main", "Again"))
@@ -100,7 +100,7 @@ var progress = []struct {
 		w.check(first.Close(w.forge.User("bob")))
 		w.status(second, "chant/plan", "success", "")
 	}},
-	{"a reopened pull request is planned again, and a deleted note returns", `"approveOnReview": true`, nil, func(w *world) {
+	{"a reopened pull request is planned again, and a deleted note returns", "only server soak", `"approveOnReview": true`, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", "first")
 		w.check(p.Close(w.forge.User("bob")))
@@ -117,7 +117,7 @@ var progress = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"checks do not start, and then fail", `"applyBy": "root"`, withChecks, func(w *world) {
+	{"checks do not start, and then fail", "only server soak", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-") // an approval would be newer than the aged record, which is then written again
 		w.merge(p)
@@ -148,7 +148,7 @@ var progress = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.waitsFor(p, "")
 	}},
-	{"the checks of a rewritten tip fail", `"applyBy": "root"`, withChecks, func(w *world) {
+	{"the checks of a rewritten tip fail", "only server", `"applyBy": "root"`, withChecks, func(w *world) {
 		start := w.head()
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-")
@@ -159,7 +159,7 @@ var progress = []struct {
 		w.sweep()
 		w.noted(p, "prod", "`unit` failed")
 	}},
-	{"recording keeps failing", `"applyBy": "root"`, withChecks, func(w *world) {
+	{"recording keeps failing", "only server soak", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
 		w.approve(p, "prod", "pr-")
 		w.check(w.watch.Idle(w.t.Context()))
@@ -188,7 +188,7 @@ var progress = []struct {
 func TestMergesSayWhatTheyWaitFor(t *testing.T) {
 	t.Parallel()
 	for _, s := range progress {
-		runCase(t, s.name, "only server", func(t *testing.T, host string) {
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
 			t.Helper()
 			w := newWorld(t, host, []string{`"prod", ` + s.env}, s.edit)
 			w.react = hosts[host](w)

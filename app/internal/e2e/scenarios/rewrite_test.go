@@ -64,7 +64,7 @@ var rewrites = []struct {
 	name, hosts, env string
 	play             func(w *world)
 }{
-	{"an amended commit needs one approval even for an empty plan", "server", `"applyBy": "root"` + reviewed, func(w *world) {
+	{"an amended commit needs one approval even for an empty plan", "soak", `"applyBy": "root"` + reviewed, func(w *world) {
 		start := w.head()
 		w.ship("prod", "a", "second")
 		open := w.propose("b", "second")
@@ -105,7 +105,7 @@ var rewrites = []struct {
 		w.holds("a", "second")
 		w.status(replaced, "chant/apply", "success", "superseded")
 	}},
-	{"a reset undoes an applied change only with an approval", "server", `"applyBy": "environment"`, func(w *world) {
+	{"a reset undoes an applied change only with an approval", "job", `"applyBy": "environment"`, func(w *world) {
 		w.ship("prod", "b", "second")
 		before := w.head()
 		w.ship("prod", "a", "second")

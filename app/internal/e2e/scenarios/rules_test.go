@@ -41,7 +41,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "third")
 		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
-	{"names that do not exist", "only server", `"approvers": ["FORGE:alice", "FORGE:alcie"]`, `"owners": [{"name": "db", "approvers": ["FORGE:@acme/dbs"]}],`, func(w *world) {
+	{"names that do not exist", "only server soak", `"approvers": ["FORGE:alice", "FORGE:alcie"]`, `"owners": [{"name": "db", "approvers": ["FORGE:@acme/dbs"]}],`, func(w *world) {
 		const noTeam = "Warning: the team `acme/dbs` does not exist"
 		p := w.propose("a", "second")
 		w.lacks(w.noted(p, "prod", "Warning: the account alcie does not exist"), "account alice")
@@ -60,7 +60,7 @@ var ruleScenarios = []struct {
 		adds := w.open(w.forge.User("bob"), "owners", map[string]string{"chant.workspace.json": misspelt, "OWNERS": "/roots/ @sce\n"})
 		w.noted(adds, "prod", "Warning: the account sce does not exist")
 	}},
-	{"a later merge does not stand in for a file owner", "server", `"applyBy": "root"`, byTeams, func(w *world) {
+	{"a later merge does not stand in for a file owner", "job", `"applyBy": "root"`, byTeams, func(w *world) {
 		p := w.withSizes("second", "1")
 		w.noted(p, "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")
 		w.say(p, remark{"dba", w.line(p, "prod", "pr-1"), counted("")})
@@ -79,7 +79,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "third")
 		w.audited("sec for rule teams of roots/a/prod.tfvars")
 	}},
-	{"an empty plan does not stand in for a file owner", "server", `"applyBy": "root"`, byTeams, func(w *world) {
+	{"an empty plan does not stand in for a file owner", "soak", `"applyBy": "root"`, byTeams, func(w *world) {
 		early := w.propose("a", "second") // approved before the owned file changes
 		w.say(early, remark{"dba", w.line(early, "prod", "pr-1"), counted("")})
 		idle := w.open(w.forge.User("bob"), "idle", map[string]string{"roots/a/prod.tfvars": "size = 1"})
@@ -161,7 +161,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "first")
 		w.audited(`sec waived "a: `)
 	}},
-	{"a waiver outlasts an unapproved merge", "server", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a waiver outlasts an unapproved merge", "soak", `"applyBy": "root"`, noPublic, func(w *world) {
 		earlier := w.propose("b", "second")
 		w.merge(earlier)
 		p := w.propose("a", "public") // its plan shows b too, until that applies
@@ -177,7 +177,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "public")
 		w.audited(`sec waived "a: `)
 	}},
-	{"a revoked waiver does not", "server", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a revoked waiver does not", "job", `"applyBy": "root"`, noPublic, func(w *world) {
 		p := w.propose("a", "public")
 		w.say(p, remark{"sec", w.waiver(p, "pr-1"), counted("Waived")})
 		w.say(p, remark{"sec", "chant revoke", counted("")})
@@ -224,7 +224,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "public")
 		w.audited("nobody approved")
 	}},
-	{"a merge approves only what its note showed", "server", `"minApprovals": 0`, "", func(w *world) {
+	{"a merge approves only what its note showed", "job", `"minApprovals": 0`, "", func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", ": merging approves this plan")
 		w.check(os.WriteFile(w.state("a"), []byte(`"drifted"`), 0o600))

@@ -161,7 +161,7 @@ var racedScenarios = []scenario{
 }
 
 var scenarios = []scenario{
-	{"a revocation by the pull request's name after the merge", "server", []string{`"prod", "minApprovals": 2`}, nil, func(w *world) {
+	{"a revocation by the pull request's name after the merge", "soak", []string{`"prod", "minApprovals": 2`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-1")
 		w.merge(p)
@@ -191,7 +191,7 @@ var scenarios = []scenario{
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 	}},
-	{"pull requests of bots", "server", []string{`"prod"`}, nil, func(w *world) {
+	{"pull requests of bots", "soak", []string{`"prod"`}, nil, func(w *world) {
 		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
 		w.status(web, "chant/plan", "success", "no root is affected")
 		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
@@ -213,7 +213,7 @@ var scenarios = []scenario{
 		w.react(pushed, p)
 		w.noted(p, "prod", ": nothing to plan")
 	}},
-	{"a revert before the apply", "server", []string{`"prod"`}, nil, func(w *world) {
+	{"a revert before the apply", "job", []string{`"prod"`}, nil, func(w *world) {
 		files := root("a", "second")
 		files["dev/notes.md"] = "not reverted"
 		p, hotfix := w.open(w.forge.User("bob"), "both", files), w.propose("b", "second")
@@ -236,7 +236,7 @@ var scenarios = []scenario{
 		w.await("the status of the overtaken commit", func() bool { return w.repo.Status(overtaken, "chant/apply").State == overtakenState[w.host] })
 		w.holds("a", "first")
 	}},
-	{"a retry after a root failed part-way", "server", []string{`"prod"`}, nil, func(w *world) {
+	{"a retry after a root failed part-way", "job", []string{`"prod"`}, nil, func(w *world) {
 		p := w.proposeBoth()
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		w.failApplies("a")

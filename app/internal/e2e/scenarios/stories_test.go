@@ -71,7 +71,7 @@ func (w *world) isShort(body string) {
 
 // stories are about what overlapping pull requests say of each other.
 var stories = []scenario{
-	{"a hotfix below a frozen root", "server", []string{byRoot}, bReadsA, func(w *world) {
+	{"a hotfix below a frozen root", "soak", []string{byRoot}, bReadsA, func(w *world) {
 		held := w.approved("b", "second")
 		w.say(held, remark{"alice", "chant freeze prod b --reason release", counted("")})
 		w.merge(held)
@@ -92,7 +92,7 @@ var stories = []scenario{
 		w.say(held, remark{"alice", "chant unfreeze prod b", counted("")})
 		w.lacks(w.noted(held, "prod", ": applied, approved by `alice`\n"), "`a`", "#2", "robot-admin")
 	}},
-	{"an approver who wrote an inherited, unapproved merge", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
+	{"an approver who wrote an inherited, unapproved merge", "only server soak", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
 		unapproved := w.open(w.forge.User("alice"), "unapproved", root("b", "second"))
 		w.line(unapproved, "prod", "pr-1")
 		w.merge(unapproved)
@@ -106,7 +106,7 @@ var stories = []scenario{
 		w.status(other, "chant/apply", "success", "applied: 1 root")
 		w.holds("b", "first")
 	}},
-	{"a root that waits for another's root", "server", []string{byRoot}, bReadsA, func(w *world) {
+	{"a root that waits for another's root", "job", []string{byRoot}, bReadsA, func(w *world) {
 		unapproved, blocked := w.propose("a", "second"), w.approved("b", "second")
 		w.line(unapproved, "prod", "pr-1")
 		w.merge(unapproved, blocked)
@@ -116,7 +116,7 @@ var stories = []scenario{
 		w.say(unapproved, remark{"alice", w.line(unapproved, "prod", "green-"), counted("")})
 		w.status(blocked, "chant/apply", "success", "applied: 1 root")
 	}},
-	{"a failure of another's root in a whole apply", "server", []string{`"prod"`}, nil, func(w *world) {
+	{"a failure of another's root in a whole apply", "soak", []string{`"prod"`}, nil, func(w *world) {
 		fine, failing := w.approved("a", "second"), w.approved("b", "second")
 		repair := w.failApplies("b")
 		w.merge(fine, failing)
@@ -127,7 +127,7 @@ var stories = []scenario{
 		w.say(failing, remark{"alice", "chant apply", counted("")})
 		w.status(failing, "chant/apply", "success", "applied: 1 root, 1 resource changed")
 	}},
-	{"approvals that end during a freeze", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, nil, func(w *world) {
+	{"approvals that end during a freeze", "only server soak", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, nil, func(w *world) {
 		const lapsed = "also needs an approval"
 		earlier, revoked := w.approvedByReview("a", "second"), w.approvedByReview("b", "second")
 		w.say(revoked, remark{"alice", "chant freeze prod --reason release", counted("")})

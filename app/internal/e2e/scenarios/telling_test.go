@@ -109,7 +109,7 @@ func TestPeopleAreToldOnce(t *testing.T) {
 }
 
 func TestNotesByRoot(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
 		w.react = hosts[host](w)
@@ -149,7 +149,7 @@ func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
 }
 
 func TestARevokedOwnerIsMissingAgain(t *testing.T) {
-	onHosts(t, "server", func(t *testing.T, host string) {
+	onHosts(t, "job", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod"`}, func(_ *world, files map[string]string) {
 			files["chant.workspace.json"] = strings.Replace(files["chant.workspace.json"], `"envs"`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}], "envs"`, 1)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -46,6 +47,9 @@ func (w *world) proposeBoth() *forgetest.Pull {
 func TestAFailedVerifyStaysDue(t *testing.T) {
 	t.Parallel()
 	for host, env := range map[string]string{"job": `"prod"`, "server": `"prod", "applyBy": "root"`} {
+		if host == "server" && !testenv.Soak {
+			continue
+		}
 		t.Run(host, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, host, []string{env})

@@ -4,7 +4,7 @@ package scenarios_test
 
 // withdrawals have a revocation that the ledger's order alone would miss.
 var withdrawals = []scenario{
-	{"a revocation during a freeze", "only server", []string{byRoot}, nil, revokeDuringAFreeze},
+	{"a revocation during a freeze", "only server soak", []string{byRoot}, nil, revokeDuringAFreeze},
 	{"a revocation during a freeze of a whole apply", "only server soak", []string{`"prod"`}, nil, revokeDuringAFreeze},
 }
 

@@ -93,44 +93,44 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 			f.linkedTo = "carol"
 			needsAnotherThanCarol(e, a)
 		},
-		"is mapped after a merge that failed to plan": func(e *estate) {
+		"is mapped after a merge that failed to plan": inSoak(func(e *estate) {
 			withAddress(e)
 			e.planner.down = "b"
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.planner.down = ""
 			mergeMapping(e, "github:carol")
 			needsAnotherThanCarol(e, e.ends(3, "11111"))
-		},
-		"is mapped without an approval": func(e *estate) {
+		}),
+		"is mapped without an approval": inSoak(func(e *estate) {
 			withAddress(e)
 			e.mergeUnapproved(1, rootB, "1", "2")
 			mapAddress(e, "tool")
 			e.merge(5)
 			e.contains(fmt.Sprint(e.approveRoot("carol", "", e.ends(3, "11111"))), unknown)
-		},
+		}),
 		"is not mapped by its own pull request": func(e *estate) {
 			withAddress(e)
 			e.edit(1, workspaceFile, `"tick"`, `"authors": {"`+laptop+`": "tool"}, "tick"`)
 			e.contains(fmt.Sprint(e.approvePull("alice", 1)), unknown)
 		},
-		"is a tool": func(e *estate) {
+		"is a tool": inSoak(func(e *estate) {
 			withAddress(e)
 			mergeMapping(e, "tool")
 			e.mergeApproved(1, rootB, "1", "2")
 			e.ends(0, "11121")
-		},
+		}),
 		"blocks a plan that includes its merge": func(e *estate) {
 			f := withAddress(e)
 			e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")
 			blocksTheNext(e, f, "22111")
 		},
-		"blocks a plan that runs its code": func(e *estate) {
+		"blocks a plan that runs its code": inSoak(func(e *estate) {
 			f := withAddress(e)
 			e.mergeUnapproved(1, estateTF, "runs reviewed", "runs other")
 			e.ends(0, "11111")
 			blocksTheNext(e, f, "12111")
-		},
-		"is mapped in a pushed commit": func(e *estate) {
+		}),
+		"is mapped in a pushed commit": inSoak(func(e *estate) {
 			withAddress(e)
 			mergeMapping(e, "github:carol")
 			e.push(rootB, "1", "2")
@@ -139,7 +139,7 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 			authors, err := site.CommitAuthors(e.t.Context(), e.tip)
 			e.check(err)
 			e.contains(fmt.Sprint(authors), "github:carol")
-		},
+		}),
 	})
 }
 

@@ -33,7 +33,7 @@ func newEstateByRoot(t *testing.T, settings string, roots ...string) *estate {
 // runByRoot plays histories on the roots app, b and c, which advance separately.
 func runByRoot(t *testing.T, settings string, cases map[string]func(e *estate)) {
 	t.Helper()
-	for name, play := range cases {
+	for name, play := range ofLevel(cases) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			play(newEstateByRoot(t, settings, "b", "c"))
@@ -120,7 +120,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.revoke("pr-2")
 			e.contains(e.ends(3, "11121").Report.Message, "pr-2, whose own approval is no longer valid")
 		},
-		"a waiting root costs the same at every merge": func(e *estate) {
+		"a waiting root costs the same at every merge": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			first := e.ends(3, "11111")
 			for n := 2; n < 5; n++ {
@@ -137,7 +137,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.check(e.approveRoot("alice", "", first))
 			e.due(true)
 			e.ends(0, "11124")
-		},
+		}),
 		"a line approves its root alone": func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeUnapproved(2, rootC, "1", "2")
@@ -145,7 +145,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.check(e.approveRoot("alice", "", e.ends(3, "11112")))
 			e.ends(0, "11122")
 		},
-		"a revert of a root that is ahead is planned, and its old approval is used up": func(e *estate) {
+		"a revert of a root that is ahead is planned, and its old approval is used up": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeApproved(2, rootC, "1", "2")
 			e.ends(3, "11112")
@@ -153,8 +153,8 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.ends(3, "11111")
 			e.mergeUnapproved(4, rootC, "1", "2")
 			e.ends(3, "11111")
-		},
-		"so is a revert whose merge has no record": func(e *estate) {
+		}),
+		"so is a revert whose merge has no record": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeApproved(2, rootC, "1", "2")
 			e.ends(3, "11112")
@@ -162,8 +162,8 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			if a := e.ends(3, "11112"); a.Stops["c"].Cause != record.NotApproved {
 				e.t.Errorf("stopped: %+v", a.Stops)
 			}
-		},
-		"switching back loses nothing": func(e *estate) {
+		}),
+		"switching back loses nothing": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeApproved(2, rootC, "1", "2")
 			e.ends(3, "11112")
@@ -171,7 +171,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.mergeApproved(4, rootC, "2", "1")
 			e.open(e.ends(3, "11112"))
 			e.ends(0, "11121")
-		},
+		}),
 		"a failed root is retried only when a person asks": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.failRoot("b")
@@ -182,7 +182,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.ends(1, "11112")
 			e.ends(0, "11122")
 		},
-		"a late approval of an applied root does not use up the retry": func(e *estate) {
+		"a late approval of an applied root does not use up the retry": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.mergeUnapproved(2, rootC, "1", "2")
 			e.failRoot("b")
@@ -193,8 +193,8 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.check(e.approveRoot("carol", "", first))
 			e.due(false)
 			e.ends(0, "11122")
-		},
-		"its error outlives other merges": func(e *estate) {
+		}),
+		"its error outlives other merges": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.failRoot("b")
 			for n := 2; n < 5; n++ {
@@ -202,8 +202,8 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 				e.earlier = e.ends(1, "11111")
 				e.contains(e.earlier.Report.Members[0].Error, "it broke")
 			}
-		},
-		"it is retried when its inputs change": func(e *estate) {
+		}),
+		"it is retried when its inputs change": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.edit(2, rootB, "2", "3")
 			e.check(e.approvePull("alice", 2))
@@ -212,7 +212,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.planner.before = nil
 			e.merge(2)
 			e.ends(0, "11131")
-		},
+		}),
 		"a late push uncovers only the root that it changed": func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.edit(1, rootC, "1", "2")
@@ -251,7 +251,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.revoke("pr-1")
 			e.ends(3, "11111")
 		},
-		"asking for another root does not void an approval": func(e *estate) {
+		"asking for another root does not void an approval": inSoak(func(e *estate) {
 			e.freeze()
 			e.mergeApproved(1, rootB, "1", "2")
 			e.mergeUnapproved(2, rootC, "1", "2")
@@ -260,8 +260,8 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.editHolds(func(h *record.Holds) { h.Release(nil, record.Frozen) })
 			e.check(e.approveRoot("alice", "", e.ends(3, "11152")))
 			e.ends(0, "11122")
-		},
-		"a revocation at the main gate ends a root's approval": func(e *estate) {
+		}),
+		"a revocation at the main gate ends a root's approval": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeUnapproved(2, rootC, "1", "2")
 			a := e.ends(3, "11111")
@@ -269,7 +269,7 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.revoke(a.Op)
 			e.check(e.approveRoot("alice", "c", e.ends(3, "11111")))
 			e.ends(3, "11112")
-		},
+		}),
 		"a frozen root collects its approval": func(e *estate) {
 			e.freeze("b")
 			e.mergeUnapproved(1, rootB, "1", "2")
@@ -302,7 +302,7 @@ func TestTheReviewRuleByRoot(t *testing.T) {
 			e.check(e.approveRoot("alice", "c", a))
 			e.ends(3, "11112")
 		},
-		"the line for all counts for the roots that its approver did not write": func(e *estate) {
+		"the line for all counts for the roots that its approver did not write": inSoak(func(e *estate) {
 			by(e, "alice", 1, rootB, "1", "2")
 			by(e, "carol", 2, rootC, "1", "2")
 			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
@@ -315,7 +315,7 @@ func TestTheReviewRuleByRoot(t *testing.T) {
 			if gaps := e.audit().Gaps; len(gaps) > 0 {
 				e.t.Errorf("gaps: %v", gaps)
 			}
-		},
+		}),
 		"it does not count for a root with one merge of its approver": func(e *estate) {
 			by(e, "alice", 1, rootB, "1", "2")
 			by(e, "carol", 2, rootB, "2", "3")
@@ -323,7 +323,7 @@ func TestTheReviewRuleByRoot(t *testing.T) {
 			e.check(e.approveRoot("carol", "", e.ends(3, "11111")))
 			e.contains(e.ends(3, "11112").Report.Message, "did not write #2")
 		},
-		"two authors approve each other's merges": func(e *estate) {
+		"two authors approve each other's merges": inSoak(func(e *estate) {
 			by(e, "alice", 1, estateTF, "x = 1", "x = 2")
 			by(e, "carol", 2, estateTF, "y = 1", "y = 2")
 			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
@@ -331,7 +331,7 @@ func TestTheReviewRuleByRoot(t *testing.T) {
 			e.contains(a.Report.Message, "did not write #1")
 			e.check(e.approveRoot("carol", "", a))
 			e.ends(0, "22111")
-		},
+		}),
 	})
 }
 

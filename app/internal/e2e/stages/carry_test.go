@@ -55,7 +55,7 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 			e.mergeApproved(3, rootC, "2", "3")
 			e.ends(0, "11123")
 		},
-		"a merge that is revoked later": func(e *estate) {
+		"a merge that is revoked later": inSoak(func(e *estate) {
 			editScript(e)
 			e.check(e.approvePull("carol", 1))
 			e.merge(1)
@@ -65,15 +65,15 @@ func TestARootCarriesWhatItBeginsToUse(t *testing.T) {
 			e.revoke("pr-1")
 			e.check(e.approveRoot("carol", "", e.ends(3, "11121")))
 			e.ends(0, "11122")
-		},
-		"nothing that is approved": func(e *estate) {
+		}),
+		"nothing that is approved": inSoak(func(e *estate) {
 			editScript(e)
 			e.check(e.approvePull("carol", 1))
 			e.merge(1)
 			useScript(e, false)
 			e.approveAndMerge(2)
 			e.ends(0, "11122")
-		},
+		}),
 	})
 }
 

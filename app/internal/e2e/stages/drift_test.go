@@ -56,15 +56,15 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 			e.check(checkDrift(e))
 			corrects(e, 1, report.Applied)
 		},
-		"the ledger cannot be written": func(e *estate) {
+		"the ledger cannot be written": inSoak(func(e *estate) {
 			approvedCorrection(e)
 			e.planner.state["x"] = "1"
 			e.git("config", "receive.hideRefs", "refs")
 			result, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
 			e.check(err)
 			e.contains(result.Warning, "correction 1 is still open")
-		},
-		"a running correction writes its own record": func(e *estate) {
+		}),
+		"a running correction writes its own record": inSoak(func(e *estate) {
 			approvedCorrection(e)
 			e.planner.state["x"] = "1"
 			other := e.site()
@@ -74,7 +74,7 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 				return nil
 			}))
 			corrects(e, 1, report.Applied)
-		},
+		}),
 	})
 }
 
@@ -107,7 +107,7 @@ func TestARequestedCorrection(t *testing.T) {
 			e.ends(0, "11112")
 			audited(e)
 		},
-		"ends when a check finds its roots in sync": func(e *estate) {
+		"ends when a check finds its roots in sync": inSoak(func(e *estate) {
 			e.planner.state["b"] = "9"
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.planner.state["b"], e.planner.state["c"] = "1", "9"
@@ -116,15 +116,15 @@ func TestARequestedCorrection(t *testing.T) {
 			e.repairs(record.RepairDone, 0)
 			e.ends(0, "11199")
 			audited(e)
-		},
-		"outlives a check that finds its drift": func(e *estate) {
+		}),
+		"outlives a check that finds its drift": inSoak(func(e *estate) {
 			e.planner.state["b"] = "9"
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.check(checkDrift(e))
 			e.repairs(record.RepairDone, 0)
 			e.ends(0, "11111")
-		},
-		"passes a frozen root that has a change": func(e *estate) {
+		}),
+		"passes a frozen root that has a change": inSoak(func(e *estate) {
 			e.freeze("c")
 			e.mergeApproved(1, rootC, "1", "2")
 			e.ends(3, "11111")
@@ -132,8 +132,8 @@ func TestARequestedCorrection(t *testing.T) {
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.repairs(record.RepairDone, 0)
 			e.ends(3, "11111")
-		},
-		"leaves out a frozen dependent": func(e *estate) {
+		}),
+		"leaves out a frozen dependent": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, "c.component.json", `"dependsOn":[]`, `"dependsOn":["b"]`)
 			e.ends(0, "11111")
 			e.freeze("c")
@@ -141,8 +141,8 @@ func TestARequestedCorrection(t *testing.T) {
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.contains(fmt.Sprint(runview.AllWarnings(e.repairs(record.RepairDone, 0).Apply)), "leaves it out")
 			e.ends(0, "11119")
-		},
-		"needs a new approval when the drift returns or changes": func(e *estate) {
+		}),
+		"needs a new approval when the drift returns or changes": inSoak(func(e *estate) {
 			e.planner.state["b"] = "9"
 			e.check(e.approveRepair("alice", askToCorrectB(e, record.RepairWaiting)))
 			e.repairs(record.RepairDone, 0)
@@ -151,16 +151,16 @@ func TestARequestedCorrection(t *testing.T) {
 			e.planner.state["b"] = "8"
 			e.repairs(record.RepairWaiting, 0)
 			e.ends(0, "11181")
-		},
+		}),
 		"refuses a root that has a change waiting": func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.ends(3, "11111")
 			e.planner.state["b"] = "9"
 			e.contains(askToCorrectB(e, record.RepairFailed).Problem, "Apply or revert that change first")
 		},
-		"ends if there is no drift": func(e *estate) {
+		"ends if there is no drift": inSoak(func(e *estate) {
 			askToCorrectB(e, record.RepairDone)
 			audited(e)
-		},
+		}),
 	})
 }

@@ -65,7 +65,7 @@ func TestCancellingOneMerge(t *testing.T) {
 			resume(e, gate.Timestamp(e.Now()))
 			e.ends(0, "21122")
 		},
-		"an older run of the same root neither stops nor ends the cancel": func(e *estate) {
+		"an older run of the same root neither stops nor ends the cancel": inSoak(func(e *estate) {
 			mergeAllRoots(e)
 			whileAppApplies(e, func() {
 				e.mergeApproved(2, rootB, "2", "3")
@@ -77,8 +77,8 @@ func TestCancellingOneMerge(t *testing.T) {
 			}
 			e.mergeApproved(3, rootB, "3", "4")
 			e.ends(0, "21142")
-		},
-		"only unfinished roots count": func(e *estate) {
+		}),
+		"only unfinished roots count": inSoak(func(e *estate) {
 			first := mergeAllRoots(e)
 			e.freeze("b")
 			e.ends(3, "21112")
@@ -90,6 +90,6 @@ func TestCancellingOneMerge(t *testing.T) {
 					e.t.Errorf("got %v, %v, want %v", got, err, want)
 				}
 			}
-		},
+		}),
 	})
 }

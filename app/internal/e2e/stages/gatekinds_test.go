@@ -23,6 +23,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/graph"
 )
@@ -200,7 +201,10 @@ func TestEveryKindOfGateHasARow(t *testing.T) {
 
 func TestEveryKindOfGateOpensAfterInit(t *testing.T) {
 	t.Parallel()
-	for _, row := range gateRows {
+	for i, row := range gateRows {
+		if i > 0 && gateRows[i-1].kind == row.kind && !testenv.Soak { // CI plays the first row of each kind
+			continue
+		}
 		t.Run(string(row.kind)+"/"+row.name, func(t *testing.T) {
 			t.Parallel()
 			c := row.prepare(t)

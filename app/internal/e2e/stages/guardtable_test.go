@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -149,11 +150,30 @@ var applyingPaths = map[string]applyingPath{
 	})},
 }
 
+// playsCell reports whether this run plays a cell. The soak plays all of them. CI plays every guard on the
+// green applies, the control and the main guards on every other path, and the central quorum on some.
+func playsCell(path, guard string) bool {
+	switch {
+	case testenv.Soak:
+		return true
+	case guard == centralQuorum:
+		return slices.Contains([]string{"apply by root", "drift correction", "hotfix", "round", "release of a lock"}, path)
+	case path == "apply" || path == "apply by root":
+		return true
+	case path == "pr-env":
+		return guard == "control" || guard == "policies"
+	}
+	return slices.Contains([]string{"control", "approval", "passed gate", "freeze"}, guard)
+}
+
 func TestEveryGuardOnEveryPath(t *testing.T) {
 	t.Parallel()
 	for name, path := range applyingPaths {
 		for guard, closeGuard := range guardTable {
 			stops := path.isStoppedBy(t, name, guard)
+			if !playsCell(name, guard) {
+				continue
+			}
 			t.Run(name+"/"+guard, func(t *testing.T) {
 				t.Parallel()
 				c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "c")}, meanwhile: func() {}}
@@ -176,7 +196,7 @@ func tryCentralColumn(t *testing.T, guard string) {
 	maps.Copy(all, serverPaths)
 	for name, path := range all {
 		stops := path.isStoppedBy(t, name, guard)
-		if path.exempt[guard] == noServer {
+		if path.exempt[guard] == noServer || !playsCell(name, guard) {
 			continue
 		}
 		t.Run(name+"/"+guard, func(t *testing.T) {

@@ -3,16 +3,33 @@
 package stages_test
 
 import (
+	"maps"
 	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/report"
 )
 
+// inSoak marks a row of a table as a variant that CI does not play.
+func inSoak(play func(*estate)) func(*estate) {
+	if !testenv.Soak {
+		return nil
+	}
+	return play
+}
+
+// ofLevel returns the rows that this run plays.
+func ofLevel(cases map[string]func(*estate)) map[string]func(*estate) {
+	rows := maps.Clone(cases)
+	maps.DeleteFunc(rows, func(_ string, play func(*estate)) bool { return play == nil })
+	return rows
+}
+
 func runEstates(t *testing.T, cases map[string]func(e *estate)) {
 	t.Helper()
-	for name, run := range cases {
+	for name, run := range ofLevel(cases) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run(newEstate(t))
@@ -65,7 +82,7 @@ func TestApprovalSurvivesApprovedCode(t *testing.T) {
 			e.edit(1, "README.md", "text", "more")
 			e.counts("222")
 		},
-		"merged before the other one applied": func(e *estate) {
+		"merged before the other one applied": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "y = 1", "y = 2")
 			other := e.merge(2)
@@ -73,8 +90,8 @@ func TestApprovalSurvivesApprovedCode(t *testing.T) {
 			e.merge(1)
 			e.applyAt(other.Commit)
 			e.apply("221")
-		},
-		"approved at its green gate, beside an unrelated declaration": func(e *estate) {
+		}),
+		"approved at its green gate, beside an unrelated declaration": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.edit(2, estateTF, "y = 1", "y = 2")
 			e.merge(2)
@@ -85,15 +102,15 @@ func TestApprovalSurvivesApprovedCode(t *testing.T) {
 			e.edit(3, "chant.config.json", `"roots":{`, `"roots":{"other":{"dir":"roots"},`)
 			e.merge(3)
 			e.counts("221")
-		},
-		"a fast-forward of several commits": func(e *estate) {
+		}),
+		"a fast-forward of several commits": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "y = 1", "y = 2")
 			e.edit(2, "README.md", "text", "more")
 			e.land(2, e.forge.pulls[2].Head)
 			e.apply("121")
 			e.counts("221")
-		},
+		}),
 	})
 }
 
@@ -101,13 +118,13 @@ func TestUnapprovedCodeVoidsApproval(t *testing.T) {
 	t.Parallel()
 	const onBase = "`" + estateTF + "` changed on the base branch without a valid approval"
 	runEstates(t, map[string]func(*estate){
-		"it had nothing to apply": func(e *estate) {
+		"it had nothing to apply": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.edit(2, estateTF, "reviewed", "unreviewed")
 			m := e.merge(2)
 			e.apply("111")
 			e.contains(e.lost("111", onBase).Diff, "/acme/infra/compare/"+m.Base+"..."+m.Commit)
-		},
+		}),
 		"it is a setting of the root": func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.edit(2, "chant.config.json", `"dir"`, `"workspace":"other","dir"`)
@@ -122,13 +139,13 @@ func TestUnapprovedCodeVoidsApproval(t *testing.T) {
 			e.edit(1, estateTF, "reviewed", "unreviewed")
 			e.lost("121", "`"+estateTF+"` changed in the pull request after the approval")
 		},
-		"its approval was revoked before the merge": func(e *estate) {
+		"its approval was revoked before the merge": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "reviewed", "regretted")
 			e.merge(2)
 			e.revoke("pr-2")
 			e.lost("111", onBase)
-		},
+		}),
 		"its approval was revoked after the merge": func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "reviewed", "regretted")

@@ -36,7 +36,7 @@ func namesIdle(e *estate, number int, from, to string, want bool) {
 func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
-		"two people review each other's code": func(e *estate) {
+		"two people review each other's code": inSoak(func(e *estate) {
 			passIdle(e)
 			namesIdle(e, 2, "b = 1", "b = 2", true)
 			e.forge.pulls[2].Author.Login = "alice"
@@ -48,7 +48,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.ends(0, "11121")
 			e.contains(fmt.Sprintf("%+v", e.audit().Applies), "Approver:github:alice")
 			namesIdle(e, 3, "b = 2", "b = 3", false)
-		},
+		}),
 		"its author cannot approve a correction alone": func(e *estate) {
 			passIdle(e)
 			e.planner.state["b"] = "7"
@@ -62,7 +62,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			}
 			namesIdle(e, 2, "b = 1", "b = 2", false)
 		},
-		"a replacement runs it too": func(e *estate) {
+		"a replacement runs it too": inSoak(func(e *estate) {
 			passIdle(e)
 			e.askToReplace("a.b")
 			r := e.repairs(record.RepairWaiting, 0)
@@ -72,13 +72,13 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.check(e.approveRepair("carol", r)) // who asked for it
 			e.repairs(record.RepairDone, 1)
 			namesIdle(e, 2, "b = 1", "b = 2", false)
-		},
-		"a revert ends it": func(e *estate) {
+		}),
+		"a revert ends it": inSoak(func(e *estate) {
 			passIdle(e)
 			e.mergeUnapproved(2, rootB, "\n#\n#\n# runs something", "")
 			e.ends(0, "11111")
 			namesIdle(e, 3, "b = 1", "b = 2", false)
-		},
+		}),
 		"its approval counts until it is revoked": func(e *estate) {
 			e.mergeApproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
 			e.ends(0, "11111")
@@ -91,7 +91,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.ends(0, "11121")
 			namesIdle(e, 3, "b = 2", "b = 3", false)
 		},
-		"a revocation during the apply that would run it": func(e *estate) {
+		"a revocation during the apply that would run it": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n# runs something")
 			e.ends(0, "11111")
 			e.mergeForBoth(2, "= 1", "= 2")
@@ -100,8 +100,8 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 				return nil
 			}
 			e.ends(3, "11121")
-		},
-		"a plan from before its apply names it afterwards": func(e *estate) {
+		}),
+		"a plan from before its apply names it afterwards": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
 			e.edit(2, rootB, "b = 1", "b = 2")
 			p := e.plan(2)
@@ -110,8 +110,8 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			if err != nil || len(p.Report.Approval.Includes) != 1 || len(now.Unreviewed) != 1 {
 				e.t.Errorf("before: %+v; after: %+v, %v", p.Report.Approval, now, err)
 			}
-		},
-		"a plan from before its record names it": func(e *estate) {
+		}),
+		"a plan from before its record names it": inSoak(func(e *estate) {
 			e.ends(0, "11111")
 			e.push(rootB, "# b = 1", "# b = 1\n# runs something")
 			e.edit(1, rootB, "b = 1", "b = 2")
@@ -120,14 +120,14 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			if named := e.plan(2).Report.Approval.Unreviewed; len(named) > 0 {
 				e.t.Errorf("the plan of another root names %+v", named)
 			}
-		},
-		"it follows the root's state": func(e *estate) {
+		}),
+		"it follows the root's state": inSoak(func(e *estate) {
 			passIdle(e)
 			e.edit(2, configFile, `"b":`, `"bb":`)
 			e.mergeApproved(2, "b.component.json", `"root":"b"`, `"root":"bb"`)
 			e.ends(0, "11111")
 			namesIdle(e, 3, "b = 1", "b = 2", true)
-		},
+		}),
 	})
 }
 
@@ -150,19 +150,19 @@ func TestACommentIsNoCode(t *testing.T) {
 			e.merge(1)
 			e.ends(0, "11121")
 		},
-		"after it": func(e *estate) {
+		"after it": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.mergeUnapproved(2, file, plain, commented)
 			if e.ends(0, "11121"); len(e.audit().Gaps) > 0 {
 				e.t.Errorf("gaps: %+v", e.audit().Gaps)
 			}
-		},
-		"pushed to it": func(e *estate) {
+		}),
+		"pushed to it": inSoak(func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.check(e.approvePull("alice", 1))
 			e.mergeUnapproved(1, file, plain, commented)
 			e.ends(0, "11121")
-		},
+		}),
 		"with code beside it": func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			e.edit(2, file, plain, commented)

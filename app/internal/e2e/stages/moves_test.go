@@ -41,7 +41,7 @@ func TestAStateKeepsItsRules(t *testing.T) {
 	t.Parallel()
 	dev := envWith("dev", "app", "alice")
 	runEstates(t, map[string]func(*estate){
-		"deleted, then declared again as the message says": func(e *estate) {
+		"deleted, then declared again as the message says": inSoak(func(e *estate) {
 			ownedByProd(e)
 			e.declare(dev)
 			e.contains(e.applyIn("dev", report.PlanFailed).Report.Message, "approvers github:boss")
@@ -53,7 +53,7 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			moveByBoss(e, "prod")
 			e.declare(dev)
 			changeByAlice(e, "dev")
-		},
+		}),
 		"deleted first, and given away later": func(e *estate) {
 			ownedByProd(e)
 			e.declare(envWith("dev", "none", "alice"))
@@ -61,11 +61,11 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.declare(dev)
 			e.applyIn("dev", report.PlanFailed)
 		},
-		"put on another branch": func(e *estate) {
+		"put on another branch": inSoak(func(e *estate) {
 			ownedByProd(e)
 			e.declare(dev, `{"name": "prod", "branch": "gone", "components": ["none"]}`)
 			e.applyIn("dev", report.PlanFailed)
-		},
+		}),
 		"renamed": func(e *estate) {
 			ownedByProd(e)
 			e.declare(envWith("live", "app", "boss"))
@@ -75,13 +75,13 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.applyIn("live", report.Nothing)
 			changeByAlice(e, "live")
 		},
-		"renamed with other rules, then corrected as the message says": func(e *estate) {
+		"renamed with other rules, then corrected as the message says": inSoak(func(e *estate) {
 			ownedByProd(e)
 			e.declare(envWith("live", "app", "alice"))
 			e.contains(e.applyIn("live", report.PlanFailed).Report.Message, "give it those rules")
 			e.declare(envWith("live", "app", "boss"))
 			moveByBoss(e, "live")
-		},
+		}),
 		"split off to a new environment": func(e *estate) {
 			e.declare(`{"name": "prod", "applyOnMerge": true, "approvers": ["github:boss"]}`)
 			e.applyIn("prod", report.Nothing)
@@ -90,15 +90,15 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.applyIn("dev", report.Nothing)
 			moveByBoss(e, "prod")
 		},
-		"moved while disabled": func(e *estate) {
+		"moved while disabled": inSoak(func(e *estate) {
 			ownedByProd(e)
 			e.push("app.component.json", "{", `{"enabled": false,`)
 			e.declare(dev, envWith("prod", "none", "boss"))
 			e.contains(e.applyIn("prod", report.PlanFailed).Report.Message, "enable it")
 			e.push("app.component.json", `"enabled": false,`, "")
 			moveByBoss(e, "prod")
-		},
-		"every environment deleted": func(e *estate) {
+		}),
+		"every environment deleted": inSoak(func(e *estate) {
 			ownedByProd(e)
 			e.DefaultEnv = "prod"
 			e.declare()
@@ -109,17 +109,17 @@ func TestAStateKeepsItsRules(t *testing.T) {
 			e.changeApprover(waiting.Op, "boss", "alice") // the gate must refuse her too
 			e.check(e.approveAs("boss", e.applyIn("prod", report.Refused)))
 			e.applyIn("prod", report.Applied)
-		},
+		}),
 		"the pull request that deletes it warns": func(e *estate) {
 			e.edit(1, workspaceFile, `"prod"`, `"live"`)
 			e.contains(strings.Join(e.plan(1).Report.Warnings, "\n"), "no longer has environment prod")
 		},
-		"shared before": func(e *estate) {
+		"shared before": inSoak(func(e *estate) {
 			e.declare(dev, envWith("prod", "app", "boss"))
 			e.push("README.md", "text", "words")
 			e.applyIn("prod", report.Nothing)
 			e.declare(dev)
 			changeByAlice(e, "dev")
-		},
+		}),
 	})
 }

@@ -15,7 +15,7 @@ import (
 // runInOrder plays histories in which dev has b, staging has app, and prod has c and waits an hour.
 func runInOrder(t *testing.T, modes []string, cases map[string]func(e *estate)) {
 	t.Helper()
-	for name, play := range cases {
+	for name, play := range ofLevel(cases) {
 		for _, mode := range modes {
 			t.Run(name+" by "+mode, func(t *testing.T) {
 				t.Parallel()
@@ -78,7 +78,7 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 		},
 	})
 	runInOrder(t, bothModes[1:], map[string]func(*estate){
-		"a merge and its revert, with another edit between them": func(e *estate) {
+		"a merge and its revert, with another edit between them": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n#\n#\n#\n# w = 1")
 			e.ends(0, "11111")
 			e.mergeForBoth(2, "= 1", "= 2")
@@ -87,8 +87,8 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			if e.ends(0, "11111"); e.planner.state["w"] != "5" {
 				e.t.Error("the edit between them has not applied")
 			}
-		},
-		"code that prod passed with an empty plan": func(e *estate) {
+		}),
+		"code that prod passed with an empty plan": inSoak(func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n# runs more")
 			e.ends(0, "11111")
@@ -98,14 +98,14 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			e.contains(e.ends(3, "11121").Report.Message, "waits until")
 			e.anHourLater()
 			e.ends(0, "11122")
-		},
+		}),
 		"a root that dev disables": func(e *estate) {
 			e.mergeForBoth(1, "1", "2")
 			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
 			e.approveProd(e.ends(3, "11111"), "#2 disabled or removed b in dev")
 			e.ends(0, "11112")
 		},
-		"a root that dev disables between the approval and the merge": func(e *estate) {
+		"a root that dev disables between the approval and the merge": inSoak(func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.edit(1, rootC, "1", "2")
 			e.check(e.approvePull("alice", 1))
@@ -113,21 +113,21 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			e.merge(1)
 			e.approveProd(e.ends(3, "11111"), "b was disabled or removed in dev after they were planned")
 			e.ends(0, "11112")
-		},
-		"a root that dev had disabled before the plan": func(e *estate) {
+		}),
+		"a root that dev had disabled before the plan": inSoak(func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
 			e.mergeApproved(1, rootC, "1", "2")
 			e.ends(0, "11112")
-		},
-		"a root that dev disables and the merge does not edit": func(e *estate) {
+		}),
+		"a root that dev disables and the merge does not edit": inSoak(func(e *estate) {
 			e.edit(1, rootC, "1", "2")
 			e.check(e.approvePull("alice", 1))
 			e.mergeUnapproved(2, "b.component.json", `"name"`, `"enabled":false,"name"`)
 			e.merge(1)
 			e.ends(0, "11112")
-		},
-		"a plan whose base a force push has removed": func(e *estate) {
+		}),
+		"a plan whose base a force push has removed": inSoak(func(e *estate) {
 			start := e.tip
 			e.edit(1, rootC, "1", "2")
 			e.push("README.md", "text", "pushed by mistake")
@@ -137,14 +137,14 @@ func TestWhatEarlierEnvironmentsHoldUp(t *testing.T) {
 			e.cloneAgain()
 			e.merge(1)
 			e.ends(0, "11112")
-		},
-		"a root that dev renames has been tried": func(e *estate) {
+		}),
+		"a root that dev renames has been tried": inSoak(func(e *estate) {
 			e.mergeForBoth(1, "1", "2")
 			e.shipToDev()
 			e.edit(2, configFile, `"b":`, `"bb":`)
 			e.mergeUnapproved(2, "b.component.json", `"root":"b"`, `"root":"bb"`)
 			e.anHourLater()
 			e.ends(0, "11122")
-		},
+		}),
 	})
 }

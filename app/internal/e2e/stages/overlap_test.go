@@ -77,14 +77,14 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.apply("112")
 			e.lost("112", "scripts/run.sh` changed on the base branch without a valid approval")
 		},
-		"the same edit before the approval": func(e *estate) {
+		"the same edit before the approval": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", runScript)
 			e.edit(2, "scripts/run.sh", "reviewed", "also reviewed")
 			e.approved(2, "z = 1", "z = 2")
 			e.merge(2)
 			e.apply("112")
 			e.counts("212")
-		},
+		}),
 		"a later approved plan had the unapproved edit": func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.edit(2, estateTF, "reviewed", "edited")
@@ -94,13 +94,13 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.apply("121")
 			e.counts("221")
 		},
-		"an approved comment after the merge": func(e *estate) {
+		"an approved comment after the merge": inSoak(func(e *estate) {
 			e.approved(1, "x = 1", "x = 2")
 			e.approved(2, "reviewed", "reviewed again")
 			e.merge(1)
 			e.merge(2)
 			e.apply("211")
-		},
+		}),
 		"a module moves after the merge": func(e *estate) {
 			e.planner.downloads = module("one")
 			e.approved(1, "x = 1", "x = 2")
@@ -109,7 +109,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.open(e.waits("111", cover.CodeOtherCode))
 			e.apply("211")
 		},
-		"another approval had the new module": func(e *estate) {
+		"another approval had the new module": inSoak(func(e *estate) {
 			e.planner.downloads = module("one")
 			e.approved(1, "x = 1", "x = 2")
 			e.planner.downloads = module("two")
@@ -117,7 +117,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.merge(2)
 			e.apply("121")
 			e.counts("221")
-		},
+		}),
 		"an approval of a head alone vouches for no unpinned module": func(e *estate) {
 			e.planner.downloads = module("one")
 			e.edit(1, estateTF, "x = 1", "x = 2")
@@ -125,7 +125,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.check(err)
 			e.lost("111", "does not name the content of `module.m`")
 		},
-		"nor as part of a quorum": func(e *estate) {
+		"nor as part of a quorum": inSoak(func(e *estate) {
 			e.edit(9, "chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "minApprovals": 2`)
 			e.merge(9)
 			e.planner.downloads = module("one")
@@ -134,7 +134,7 @@ func TestOnlyApprovedCodeApplies(t *testing.T) {
 			e.check(err)
 			e.check(e.approvePull("carol", 1))
 			e.lost("111", "does not name the content of `module.m`")
-		},
+		}),
 		"with the hash, it does": func(e *estate) {
 			e.planner.downloads = module("one")
 			e.edit(1, estateTF, "x = 1", "x = 2")
@@ -176,18 +176,18 @@ func TestAnOvertakenGateCounts(t *testing.T) {
 			e.merge(3)
 			e.waits("111", cover.CodeOtherCode)
 		},
-		"not after the newer commit is revoked": func(e *estate) {
+		"not after the newer commit is revoked": inSoak(func(e *estate) {
 			overtaken(e)
 			_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: "green-" + e.tip[:12], Gate: "pr-apply", By: "github:alice"}})
 			e.check(err)
 			e.waits("111", cover.CodeNotApproved)
-		},
-		"nor after its pull request is": func(e *estate) {
+		}),
+		"nor after its pull request is": inSoak(func(e *estate) {
 			overtaken(e)
 			_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: "pr-1", Gate: "pr-apply", By: "github:alice"}})
 			e.check(err)
 			e.waits("111", cover.CodeNotApproved)
-		},
+		}),
 	})
 }
 
@@ -216,7 +216,7 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 			e.merge(2)
 			e.apply("911")
 		},
-		"one without the report does not count": func(e *estate) {
+		"one without the report does not count": inSoak(func(e *estate) {
 			onTop(e)
 			e.merge(1)
 			e.edit(2, estateTF, "reviewed", "commented")
@@ -227,7 +227,7 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 			}
 			e.merge(2)
 			e.contains(e.waits("111", cover.CodeNotApproved).Report.Message, "includes #1")
-		},
+		}),
 		"two authors approve each other's merges": func(e *estate) {
 			onTop(e)
 			e.merge(1)
@@ -246,7 +246,7 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 				e.t.Errorf("the record names %s", got)
 			}
 		},
-		"nor one whose included merge is revoked later": func(e *estate) {
+		"nor one whose included merge is revoked later": inSoak(func(e *estate) {
 			onTop(e)
 			e.check(e.approvePull("alice", 1))
 			e.merge(1)
@@ -258,15 +258,15 @@ func TestAuthorsCannotApproveThroughAnotherPullRequest(t *testing.T) {
 			if row := a.Report.Green.Merges[1]; row.Approved != nil || len(row.ApprovedBy) > 0 || !strings.Contains(row.Invalid, "revoked by github:alice") {
 				e.t.Errorf("the revoked merge is listed as %+v", row)
 			}
-		},
-		"an approval that lacks a review is not called revoked": func(e *estate) {
+		}),
+		"an approval that lacks a review is not called revoked": inSoak(func(e *estate) {
 			e.edit(1, estateTF, "x = 1", "x = 2")
 			e.check(e.approvePull("dave", 1))
 			e.merge(1)
 			e.edit(9, "chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "requireReview": true`)
 			e.merge(9)
 			e.contains(e.waits("111", cover.CodeInvalid).Report.Message, "the approval of #1 does not count: github:dave has no approving review")
-		},
+		}),
 	})
 }
 

@@ -95,7 +95,7 @@ func TestOnlyTheFreshPlansDenialsCount(t *testing.T) {
 			e.merge(1)
 			e.waits("111", cover.CodeNoOwner)
 		},
-		"waivers do not add up": func(e *estate) {
+		"waivers do not add up": inSoak(func(e *estate) {
 			denied(e)
 			e.approved(2, "y = 1", "y = 2")
 			waiveApp(e, 1)
@@ -103,8 +103,8 @@ func TestOnlyTheFreshPlansDenialsCount(t *testing.T) {
 			e.merge(1)
 			e.merge(2)
 			e.waits("111", cover.CodeDenied)
-		},
-		"an inherited denial ends with its merge": func(e *estate) {
+		}),
+		"an inherited denial ends with its merge": inSoak(func(e *estate) {
 			denied(e)
 			waiveApp(e, 1)
 			first := e.merge(1).Commit
@@ -112,6 +112,6 @@ func TestOnlyTheFreshPlansDenialsCount(t *testing.T) {
 			e.applyAt(first)
 			e.planner.denied = ""
 			e.opensWith("22111")
-		},
+		}),
 	})
 }

@@ -20,7 +20,7 @@ const twoApprovers = reviewed + `, "minApprovals": 2`
 // runInModes plays histories on the roots app, b and c, by root and as a whole.
 func runInModes(t *testing.T, settings string, cases map[string]func(e *estate)) {
 	t.Helper()
-	for name, play := range cases {
+	for name, play := range ofLevel(cases) {
 		for _, mode := range bothModes {
 			t.Run(name+" by "+mode, func(t *testing.T) {
 				t.Parallel()
@@ -103,7 +103,7 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.ends(0, "11122")
 			e.audited("alice dave")
 		},
-		"a root that joins the gate starts from none": func(e *estate) {
+		"a root that joins the gate starts from none": inSoak(func(e *estate) {
 			e.half()
 			e.mergeUnapproved(3, rootB, "1", "2")
 			a := e.ends(3, "11111")
@@ -111,7 +111,7 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			vote(e, "carol", a)
 			soFar(e, e.ends(3, "21111"), "carol")
 			e.audited("alice carol")
-		},
+		}),
 		"an owner is still needed": func(e *estate) {
 			e.addRules(`"owners": [{"name": "app", "roots": ["app"], "approvers": ["github:dave"]}]`)
 			e.mergeApproved(1, estateTF, "x = 1", "x = 2")
@@ -119,7 +119,7 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			vote(e, "dave", e.ends(3, "11111"))
 			e.ends(0, "21111")
 		},
-		"a frozen root shows that a half is revoked": func(e *estate) {
+		"a frozen root shows that a half is revoked": inSoak(func(e *estate) {
 			op := e.half()
 			vote(e, "carol", e.ends(3, "11111"))
 			e.freeze("app")
@@ -134,8 +134,8 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 				}
 				e.revokeAt(op)
 			}
-		},
-		"an open pull request keeps its approval": func(e *estate) {
+		}),
+		"an open pull request keeps its approval": inSoak(func(e *estate) {
 			e.edit(5, estateTF, "z = 1", "z = 2")
 			e.check(e.approvePull("alice", 5))
 			e.check(e.approvePull("carol", 5))
@@ -147,8 +147,8 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.ends(0, "21111")
 			e.merge(5)
 			e.ends(0, "21211")
-		},
-		"but not once a half below it is revoked": func(e *estate) {
+		}),
+		"but not once a half below it is revoked": inSoak(func(e *estate) {
 			e.edit(5, estateTF, "z = 1", "z = 2")
 			e.check(e.approvePull("alice", 5))
 			e.check(e.approvePull("carol", 5))
@@ -158,6 +158,6 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.merge(5)
 			e.revokeAt(op)
 			e.waits("211", cover.CodeInvalid)
-		},
+		}),
 	})
 }

@@ -103,7 +103,7 @@ var removalHistories = map[string]func(*estate){
 		e.merge(1)
 		e.has(0, "1,1,")
 	},
-	"a destroy that cannot be planned can be abandoned": func(e *estate) {
+	"a destroy that cannot be planned can be abandoned": inSoak(func(e *estate) {
 		e.declareRoots(1, "c")
 		e.approveAndMerge(1)
 		e.planner.down = "b"
@@ -111,8 +111,8 @@ var removalHistories = map[string]func(*estate){
 		e.abandon(2, "b")
 		e.merge(2)
 		e.has(0, "1,1,")
-	},
-	"a finished destroy need not plan again": func(e *estate) {
+	}),
+	"a finished destroy need not plan again": inSoak(func(e *estate) {
 		e.declareRoots(1, "c")
 		e.edit(1, rootC, "= 1", "= 2")
 		e.approveAndMerge(1)
@@ -121,8 +121,8 @@ var removalHistories = map[string]func(*estate){
 		e.planner.down, e.planner.before = "b", nil
 		e.mergeApproved(2, rootC, "= 2", "= 3")
 		e.has(0, ",3,")
-	},
-	"a root that never applied is not destroyed": func(e *estate) {
+	}),
+	"a root that never applied is not destroyed": inSoak(func(e *estate) {
 		e.planner.state["n"] = "5"
 		e.declareRoots(1, "b", "c", "n")
 		e.merge(1)
@@ -131,8 +131,8 @@ var removalHistories = map[string]func(*estate){
 		e.contains(e.stateChanges(2), "nothing is destroyed")
 		e.merge(2)
 		e.has(0, "1,1,5")
-	},
-	"a failed first apply is destroyed, even after a failed destroy": func(e *estate) {
+	}),
+	"a failed first apply is destroyed, even after a failed destroy": inSoak(func(e *estate) {
 		e.declareRoots(1, "b", "c", "n")
 		e.contains(fmt.Sprint(e.plan(1).Report.NoState), "[n]")
 		e.approveAndMerge(1)
@@ -146,7 +146,7 @@ var removalHistories = map[string]func(*estate){
 		e.mergeDocs(3)
 		e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
 		e.has(0, "1,1,")
-	},
+	}),
 	"a disabled root is not destroyed": func(e *estate) {
 		e.edit(1, rootB, "# b", "resource a b {}\n# b")
 		e.mergeUnapproved(1, "b.component.json", `"name"`, `"enabled":false,"name"`)
@@ -167,7 +167,7 @@ var removalHistories = map[string]func(*estate){
 		e.failRoot("c")
 		e.contains(fmt.Sprint(e.has(1, "1,1,").Report.Selection.Waves), "[[c] [b]]")
 	},
-	"a removed root goes before the changes of what it needed": func(e *estate) {
+	"a removed root goes before the changes of what it needed": inSoak(func(e *estate) {
 		e.mergeUnapproved(1, "c.component.json", "[]", `["b"]`)
 		e.has(0, "1,1,")
 		e.declareRoots(2, "b")
@@ -175,15 +175,15 @@ var removalHistories = map[string]func(*estate){
 		e.edit(2, rootB, "= 1", "= 2")
 		e.approveAndMerge(2)
 		e.contains(fmt.Sprint(e.has(0, "2,,").Report.Selection.Waves), "[[c] [b]]")
-	},
-	"the component's gate guards the destroy": func(e *estate) {
+	}),
+	"the component's gate guards the destroy": inSoak(func(e *estate) {
 		e.mergeUnapproved(1, "b.component.json", `"steps":[`, `"steps":[{"kind":"gate","gate":"owner"},`)
 		e.has(0, "1,1,")
 		e.declareRoots(2, "c")
 		e.approveAndMerge(2)
 		e.contains(fmt.Sprint(e.has(3, "1,1,").AtGate), "[b]")
-	},
-	"a reverted removal does not approve the next": func(e *estate) {
+	}),
+	"a reverted removal does not approve the next": inSoak(func(e *estate) {
 		e.declareRoots(1, "c")
 		e.approveAndMerge(1)
 		e.declareRoots(2, "b", "c")
@@ -192,41 +192,41 @@ var removalHistories = map[string]func(*estate){
 		e.merge(3)
 		e.open(e.has(3, "1,1,"))
 		e.has(0, ",1,")
-	},
-	"a rebase merge keeps the approval of its removal": func(e *estate) {
+	}),
+	"a rebase merge keeps the approval of its removal": inSoak(func(e *estate) {
 		e.edit(1, rootB, "= 1", "= 2")
 		e.declareRoots(1, "c")
 		e.check(e.approvePull("alice", 1))
 		e.land(1, e.forge.pulls[1].Head)
 		e.has(0, ",1,")
-	},
-	"a protection that has not applied": func(e *estate) {
+	}),
+	"a protection that has not applied": inSoak(func(e *estate) {
 		e.mergeUnapproved(1, rootB, "# b", "resource a b {\n  lifecycle { prevent_destroy = true }\n}\n# b")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "protects or forgets a resource in "+rootB)
-	},
-	"a move that has not applied": func(e *estate) {
+	}),
+	"a move that has not applied": inSoak(func(e *estate) {
 		e.mergeUnapproved(1, rootB, "# b", backendOfB)
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "moves its state")
-	},
-	"abandoned under a name that has not applied": func(e *estate) {
+	}),
+	"abandoned under a name that has not applied": inSoak(func(e *estate) {
 		e.edit(1, configFile, `"b":`, `"data":`)
 		e.mergeUnapproved(1, "b.component.json", `"root":"b"`, `"root":"data"`)
 		e.declareRoots(2, "c")
 		e.abandon(2, "data")
 		e.merge(2)
 		e.has(0, "1,1,")
-	},
-	"deleting the abandon entry destroys nothing": func(e *estate) {
+	}),
+	"deleting the abandon entry destroys nothing": inSoak(func(e *estate) {
 		e.declareRoots(1, "c")
 		e.approveAndMerge(1)
 		e.abandon(2, "b")
 		e.merge(2)
 		e.mergeUnapproved(3, configFile, `["b"]`, "[]")
 		e.has(0, "1,1,")
-	},
-	"what an earlier apply imported is not destroyed": func(e *estate) {
+	}),
+	"what an earlier apply imported is not destroyed": inSoak(func(e *estate) {
 		e.mergeUnapproved(1, rootC, "# c", "import { to = a.b }\n# b = 1\n# c")
 		e.has(0, "1,1,")
 		e.edit(3, rootB, "= 1", "= "+destroyed)
@@ -246,7 +246,7 @@ var removalHistories = map[string]func(*estate){
 		e.waive(5, "b")
 		e.approveAndMerge(5)
 		e.has(0, ",1,")
-	},
+	}),
 	"a root that is still read": func(e *estate) {
 		e.edit(1, rootB, "# b", backendOfB)
 		e.mergeUnapproved(1, rootC, "# c", readsB+"# c")
@@ -258,7 +258,7 @@ var removalHistories = map[string]func(*estate){
 		e.edit(3, rootC, `bucket = "b"`, `bucket = "new"`)
 		e.contains(e.stateChanges(3), "the new state has the same")
 	},
-	"a root that deployed code reads goes after that reader's change": func(e *estate) {
+	"a root that deployed code reads goes after that reader's change": inSoak(func(e *estate) {
 		e.edit(1, rootB, "# b", backendOfB)
 		e.mergeUnapproved(1, rootC, "# c", readsB+"# c")
 		e.has(0, "1,1,")
@@ -267,19 +267,19 @@ var removalHistories = map[string]func(*estate){
 		e.approveAndMerge(2)
 		e.failRoot("c")
 		e.contains(fmt.Sprint(e.has(1, "1,1,").Report.Selection.Waves), "[[c] [b]]")
-	},
-	"its environment is removed too": func(e *estate) {
+	}),
+	"its environment is removed too": inSoak(func(e *estate) {
 		e.declareRoots(1, "c")
 		e.edit(1, workspaceFile, `"prod"`, `"live"`)
 		e.contains(e.plan(1).Set.Members["b"].Error, "its environment is removed too")
-	},
-	"a removed workspace member is named": func(e *estate) {
+	}),
+	"a removed workspace member is named": inSoak(func(e *estate) {
 		const members = `"members": [{"name": "team", "dir": "scripts", "kind": "chant"}], `
 		e.mergeUnapproved(1, workspaceFile, `"schema"`, members+`"schema"`)
 		e.edit(2, workspaceFile, members, "")
 		e.contains(e.stateChanges(2), "workspace member team is removed")
-	},
-	"a state that is gone without a commit": func(e *estate) {
+	}),
+	"a state that is gone without a commit": inSoak(func(e *estate) {
 		e.mergeApproved(1, rootB, "= 1", "= 2")
 		e.has(0, "2,1,")
 		delete(e.planner.state, "b")
@@ -291,7 +291,7 @@ var removalHistories = map[string]func(*estate){
 		e.waive(3, "b")
 		e.approveAndMerge(3)
 		e.has(0, "4,1,")
-	},
+	}),
 }
 
 func TestRemovals(t *testing.T) {
@@ -306,7 +306,7 @@ func runInBothModes(t *testing.T, cases map[string]func(*estate)) {
 	if !testenv.Soak {
 		return
 	}
-	for name, play := range cases {
+	for name, play := range ofLevel(cases) {
 		t.Run(name+" by environment", func(t *testing.T) {
 			t.Parallel()
 			e := newEstate(t, "b", "c")

@@ -38,7 +38,7 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.merge(2)
 			e.ends(0, "11121")
 		},
-		"nor with a later pull request": func(e *estate) {
+		"nor with a later pull request": inSoak(func(e *estate) {
 			mergeByAlice(e, 1)
 			renameB(e, 2)
 			e.merge(2)
@@ -48,15 +48,15 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			if strings.Contains(why, "the name that it showed") {
 				e.t.Errorf("the approval of #3 showed the new name: %s", why)
 			}
-		},
-		"an approval under the old name is named as the cause": func(e *estate) {
+		}),
+		"an approval under the old name is named as the cause": inSoak(func(e *estate) {
 			renameB(e, 2)
 			e.check(e.approvePull("carol", 2))
 			e.mergeApproved(1, rootB, "1", "2")
 			e.merge(2)
 			e.contains(e.ends(3, "11111").Report.Message, "an approval counts only for the name that it showed")
-		},
-		"the audit finds an author's approval": func(e *estate) {
+		}),
+		"the audit finds an author's approval": inSoak(func(e *estate) {
 			mergeByAlice(e, 1)
 			renameB(e, 2)
 			e.merge(2)
@@ -65,8 +65,8 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.ends(0, "11121")
 			e.changeApprover(a.Op, "carol", "alice")
 			e.contains(fmt.Sprint(e.audit().Gaps), "did not write #1")
-		},
-		"a revocation outweighs an earlier approval of the rename": func(e *estate) {
+		}),
+		"a revocation outweighs an earlier approval of the rename": inSoak(func(e *estate) {
 			e.mergeApproved(1, rootB, "1", "2")
 			renameB(e, 2)
 			e.check(e.approvePull("carol", 2))
@@ -74,7 +74,7 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.revoke("pr-1")
 			e.check(e.approveRoot("dave", "", e.ends(3, "11111")))
 			e.ends(0, "11121")
-		},
+		}),
 		"an approved merge needs no other approver": func(e *estate) {
 			e.edit(1, rootB, "1", "2")
 			e.forge.pulls[1].Author.Login = "alice"

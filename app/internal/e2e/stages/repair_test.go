@@ -80,7 +80,7 @@ func (e *estate) audit() auditing.Report {
 func TestReplacements(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
-		"an approval outlives other merges, and is used once": func(e *estate) {
+		"an approval outlives other merges, and is used once": inSoak(func(e *estate) {
 			r := e.approvedReplacement()
 			e.mergeUnapproved(1, rootC, "1", "2")
 			e.mergeApproved(2, estateTF, "x = 1", "x = 2")
@@ -95,7 +95,7 @@ func TestReplacements(t *testing.T) {
 			if a := e.audit(); len(a.Gaps) > 0 || len(a.Repairs) != 2 || a.Repairs[0].Approvals[0].Approver != "github:alice" {
 				e.t.Errorf("%+v", a)
 			}
-		},
+		}),
 		"the requester cannot approve": func(e *estate) {
 			e.askToReplace("a.b")
 			r := e.repairs(record.RepairWaiting, 0)
@@ -105,7 +105,7 @@ func TestReplacements(t *testing.T) {
 			e.base.Forge = e.forge
 			e.repairs(record.RepairWaiting, 0)
 		},
-		"the audit checks that too": func(e *estate) {
+		"the audit checks that too": inSoak(func(e *estate) {
 			e.approvedReplacement()
 			r := e.repairs(record.RepairDone, 1).Repair
 			r.By = "github:alice"
@@ -113,14 +113,14 @@ func TestReplacements(t *testing.T) {
 			if gaps := e.audit().Gaps; len(gaps) != 1 || gaps[0].Code != string(gate.CodeAuthor) {
 				e.t.Errorf("%+v", gaps)
 			}
-		},
-		"new code needs a new approval": func(e *estate) {
+		}),
+		"new code needs a new approval": inSoak(func(e *estate) {
 			e.approvedReplacement()
 			e.mergeUnapproved(1, rootB, "= 1", "= 1\n# runs other")
 			e.ends(0, "11111")
 			e.check(e.approveRepair("alice", e.repairs(record.RepairWaiting, 0)))
 			e.repairs(record.RepairDone, 1)
-		},
+		}),
 		"a revoked approval does not count": func(e *estate) {
 			e.revoke(e.approvedReplacement().Apply.Op)
 			e.repairs(record.RepairWaiting, 0)
@@ -131,25 +131,25 @@ func TestReplacements(t *testing.T) {
 			e.ends(3, "11111")
 			e.contains(e.repairs(record.RepairFailed, 0).Problem, "waits for an approval")
 		},
-		"an unknown address fails": func(e *estate) {
+		"an unknown address fails": inSoak(func(e *estate) {
 			e.askToReplace("a.q")
 			e.contains(e.repairs(record.RepairFailed, 0).Apply.Report.Members[0].Error, "no resource instance a.q")
-		},
-		"a freeze delays it": func(e *estate) {
+		}),
+		"a freeze delays it": inSoak(func(e *estate) {
 			e.approvedReplacement()
 			e.freeze("b")
 			e.repairs(record.RepairWaiting, 0)
 			e.editHolds(func(h *record.Holds) { h.Release(nil, record.Frozen) })
 			e.repairs(record.RepairDone, 1)
-		},
-		"a failure ends it, and holds no merge": func(e *estate) {
+		}),
+		"a failure ends it, and holds no merge": inSoak(func(e *estate) {
 			e.approvedReplacement()
 			e.failRoot("b")
 			e.repairs(record.RepairFailed, 1)
 			e.planner.before = nil
 			e.mergeApproved(1, rootB, "1", "2")
 			e.ends(0, "11121")
-		},
+		}),
 		"one that was killed is not repeated": func(e *estate) {
 			r := e.approvedReplacement().Repair
 			e.planner.before = func(string) (err error) {
@@ -160,10 +160,10 @@ func TestReplacements(t *testing.T) {
 			storeRepair(e, r) // as a kill would leave it
 			e.contains(e.repairs(record.RepairFailed, 1).Problem, "interrupted")
 		},
-		"it expires": func(e *estate) {
+		"it expires": inSoak(func(e *estate) {
 			e.approvedReplacement()
 			e.Now = func() time.Time { return time.Now().AddDate(0, 0, 8) }
 			e.repairs(record.RepairExpired, 0)
-		},
+		}),
 	})
 }

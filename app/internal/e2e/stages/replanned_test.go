@@ -70,7 +70,7 @@ func TestPlansWithTheApplyCredentials(t *testing.T) {
 			approveRound(e, e.has(3, "1,1,"))
 			e.has(0, "2w,1,")
 		},
-		"each root of a chain needs one round, on a server": func(e *estate) {
+		"each root of a chain needs one round, on a server": inSoak(func(e *estate) {
 			e.writes(other)
 			e.edit(1, "c.component.json", "[]", `["b"]`)
 			e.edit(1, rootC, "= 1", "= 2")
@@ -81,7 +81,7 @@ func TestPlansWithTheApplyCredentials(t *testing.T) {
 			}
 			e.planner.state["b"] = "2" // so that it has nothing to apply
 			e.has(0, "2,2w,")
-		},
+		}),
 		"a round does not cover a third plan": func(e *estate) {
 			e.writes(other)
 			e.mergeApproved(1, rootB, "= 1", "= 2")

@@ -65,7 +65,7 @@ func (e *estate) deleteRoot(number int, name string) {
 }
 
 var ruleHistories = map[string]func(*estate){
-	"overlapping pull requests each add a root": func(e *estate) {
+	"overlapping pull requests each add a root": inSoak(func(e *estate) {
 		e.write(1, "roots/n/main.tf", rootWith("n", 1))
 		e.write(2, "roots/m/main.tf", rootWith("m", 2))
 		e.check(e.approvePull("alice", 1))
@@ -75,8 +75,8 @@ var ruleHistories = map[string]func(*estate){
 		if e.has(0, "1,1,1"); e.planner.state["m"] != "2" {
 			e.t.Errorf("the state is %v", e.planner.state)
 		}
-	},
-	"removed roots go last, in reverse order": func(e *estate) {
+	}),
+	"removed roots go last, in reverse order": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/app", "name": "app", "order": 2}, {"match": "roots/c", "name": "c", "order": 1}, `+ruleOfRoots+`]`))
 		e.merge(1)
 		e.has(0, "1,1,")
@@ -85,7 +85,7 @@ var ruleHistories = map[string]func(*estate){
 		e.edit(2, estateTF, "x = 1", "x = 2")
 		e.approveAndMerge(2)
 		e.contains(fmt.Sprint(e.apply("211").State.Waves), "[[app] [c] [b]]")
-	},
+	}),
 	"a new root needs an approval": func(e *estate) {
 		e.write(1, "roots/n/main.tf", rootWith("n", 1))
 		e.merge(1)
@@ -118,33 +118,33 @@ var ruleHistories = map[string]func(*estate){
 		e.merge(1)
 		e.has(0, "1,1,")
 	},
-	"deleting every rule destroys nothing": func(e *estate) {
+	"deleting every rule destroys nothing": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"roots": {}`))
 		e.merge(1)
 		e.has(0, "1,1,")
-	},
-	"an earlier edit of the rule does not prevent a removal": func(e *estate) {
+	}),
+	"an earlier edit of the rule does not prevent a removal": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{app}"}]`))
 		e.deleteRoot(2, "b")
 		e.merge(1)
 		e.approveAndMerge(2)
 		e.has(0, ",1,")
-	},
-	"an item that leaves a file is destroyed, even with an edit of its rule": func(e *estate) {
+	}),
+	"an item that leaves a file is destroyed, even with an edit of its rule": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"each": {"r": {"file": "roots.json"}}, "dir": "roots/{r}"}]`), "roots.json", `["app", "b", "c"]`)
 		e.merge(1)
 		e.write(2, "roots.json", `["app", "c"]`, configFile, configWith(`"rules": [{"each": {"root": {"file": "roots.json"}}, "dir": "roots/{root}"}]`))
 		e.approveAndMerge(2)
 		e.has(0, ",1,")
-	},
-	"a directory that moves out of the rules is not destroyed": func(e *estate) {
+	}),
+	"a directory that moves out of the rules is not destroyed": inSoak(func(e *estate) {
 		e.deleteRoot(1, "b")
 		e.write(1, "manual/b/main.tf", rootWith("b", 1), configFile, configWith(`"exclude": ["manual"], "rules": [`+ruleOfRoots+`]`))
 		e.contains(e.stateChanges(1), "root b has moved with its state to manual/b")
 		e.merge(1)
 		e.has(0, "1,1,")
-	},
-	"the apply fails until an approved root that an overlapping edit left out is declared": func(e *estate) {
+	}),
+	"the apply fails until an approved root that an overlapping edit left out is declared": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}/text.tf"}]`))
 		e.write(2, "roots/n/main.tf", rootWith("n", 1))
 		e.check(e.approvePull("alice", 2))
@@ -155,7 +155,7 @@ var ruleHistories = map[string]func(*estate){
 		e.write(3, configFile, configWith(`"rules": [`+ruleOfRoots+`]`))
 		e.approveAndMerge(3)
 		e.has(0, "1,1,1")
-	},
+	}),
 	"an exclude block that only run --all obeys fails the plan": func(e *estate) {
 		const unit, exclude = "roots/b/terragrunt.hcl", "exclude {\nif = true\nactions = [\"all\"]\n}\n"
 		e.write(1, unit, exclude, rootB, rootWith("b", 2))
@@ -167,11 +167,11 @@ var ruleHistories = map[string]func(*estate){
 		e.approveAndMerge(2)
 		e.has(0, ",1,")
 	},
-	"a var file that no root passes is named": func(e *estate) {
+	"a var file that no root passes is named": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/b/{w}.tfvars", "name": "b"}]`), "roots/b/eu.tfvars", "v = 1")
 		e.deleteRoot(1, "c")
 		e.contains(fmt.Sprint(e.plan(1).Report.Warnings), "no root passes roots/b/eu.tfvars")
-	},
+	}),
 	"a root that no rule matches fails the plan until it is excluded": func(e *estate) {
 		e.write(1, "lab/n/main.tf", rootWith("n", 1), "lab/module/main.tf", "resource a b {}")
 		e.refused(1, "no root is declared for lab/n, where")
@@ -180,15 +180,15 @@ var ruleHistories = map[string]func(*estate){
 			e.t.Errorf("%s %s %q", r.Status, r.Message, r.Warnings)
 		}
 	},
-	"a backend is found in a directory that the base has moved": func(e *estate) {
+	"a backend is found in a directory that the base has moved": inSoak(func(e *estate) {
 		e.write(1, "lab/n/main.tf", "resource a b {}\n"+strings.Repeat("# text\n", 20))
 		e.merge(1)
 		e.edit(2, "lab/n/main.tf", "resource a b {}", rootWith("n", 1))
 		e.write(3, "lab/n/main.tf", "", "lab/m/main.tf", "resource a b {}\n"+strings.Repeat("# text\n", 20))
 		e.merge(3)
 		e.refused(2, "no root is declared for lab/m, where")
-	},
-	"two pull requests give two roots one state": func(e *estate) {
+	}),
+	"two pull requests give two roots one state": inSoak(func(e *estate) {
 		e.write(1, "roots/n/main.tf", rootWith("n", 1))
 		e.write(2, "roots/twin/main.tf", rootWith("n", 1))
 		e.approveAndMerge(1)
@@ -199,7 +199,7 @@ var ruleHistories = map[string]func(*estate){
 		e.write(3, "roots/twin/main.tf", "")
 		e.approveAndMerge(3)
 		e.has(0, "1,1,2")
-	},
+	}),
 	"variables are part of what is approved": func(e *estate) {
 		for number, setting := range map[int]string{1: `"vars": {"v": 1}`, 2: `"envVars": {"V": "1"}`} {
 			e.write(number, configFile, configWith(`"rules": [{"match": "roots/b", "name": "b", `+setting+`}, `+ruleOfRoots+`]`))
@@ -230,7 +230,7 @@ var ruleHistories = map[string]func(*estate){
 		e.write(4, "old/renamed/main.tf", rootWith("other", 1))
 		e.contains(e.stateChanges(4), "changes location")
 	},
-	"a root that becomes a module is not destroyed": func(e *estate) {
+	"a root that becomes a module is not destroyed": inSoak(func(e *estate) {
 		e.write(1, "roots/c/b.tf", `module "b" { source = "../b" }`)
 		noStateChanges(e, 1)
 		e.approveAndMerge(1)
@@ -239,8 +239,8 @@ var ruleHistories = map[string]func(*estate){
 		e.contains(e.stateChanges(2), "root b has no backend and roots/c uses it as a module, so its resources and its state stay")
 		e.approveAndMerge(2)
 		e.has(0, "1,1,")
-	},
-	"an older root is named while its state is empty": func(e *estate) {
+	}),
+	"an older root is named while its state is empty": inSoak(func(e *estate) {
 		const older = "root n is older than its declaration"
 		e.write(1, "old/n/main.tf", rootWith("n", 1), "old/m/README.md", "text")
 		e.merge(1)
@@ -253,8 +253,8 @@ var ruleHistories = map[string]func(*estate){
 		e.contains(e.stateChanges(3), older)
 		e.has(0, "1,1,1")
 		noStateChanges(e, 3)
-	},
-	"a new item or var file of an older directory is a new root": func(e *estate) {
+	}),
+	"a new item or var file of an older directory is a new root": inSoak(func(e *estate) {
 		e.write(1, "old/main.tf", rootWith("n", 1))
 		e.merge(1)
 		e.write(2, configFile, configWith(`"rules": [{"dir": "old", "each": {"w": {"file": "w.json"}}, "workspace": "{w}"}, `+ruleOfRoots+`]`), "w.json", `["eu"]`)
@@ -264,19 +264,19 @@ var ruleHistories = map[string]func(*estate){
 		e.write(4, "old/qa.tfvars", "v = 1")
 		e.edit(4, configFile, `"rules"`, `"plainRoots": true, "roots": {"qa": {"dir": "old", "workspace": "qa", "varFiles": ["qa.tfvars"]}}, "rules"`)
 		noStateChanges(e, 4)
-	},
-	"a guess stops neither a root with resources nor a newer one": func(e *estate) {
+	}),
+	"a guess stops neither a root with resources nor a newer one": inSoak(func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}", "guess": ["workspace"]}]`), rootB, rootWith("b", 2))
 		e.approveAndMerge(1)
 		e.write(2, "roots/n/main.tf", rootWith("n", 1))
 		e.approveAndMerge(2)
 		e.has(0, "2,1,1")
-	},
+	}),
 }
 
 func TestRootRules(t *testing.T) {
 	t.Parallel()
-	for name, play := range ruleHistories {
+	for name, play := range ofLevel(ruleHistories) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			play(newRuledEstate(t))

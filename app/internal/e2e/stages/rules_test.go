@@ -38,7 +38,7 @@ func waiveRules(e *estate, login string, number int) (err error) {
 func TestChangingWhoApproves(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, onlyAlice+`, "requireReview": true`, map[string]func(*estate){
-		"a mistyped signed gate stops plans and applies until it is corrected": func(e *estate) {
+		"a mistyped signed gate stops plans and applies until it is corrected": inSoak(func(e *estate) {
 			e.edit(3, workspaceFile, `"x-bot"`, `"identity": {"gates": {"release": {}}}, "x-bot"`)
 			e.refused(3, `set "commandLine": true`)
 			const identity = `"identity": {"gates": {"pr-aply": {}}}, `
@@ -48,8 +48,8 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.contains(e.ends(1, "11111").Report.Message, `such as "pr-apply"`)
 			e.mergeApproved(2, workspaceFile, identity, "")
 			e.opensWith("11121", "alice")
-		},
-		"a freeze holds for a workspace member that is added later": func(e *estate) {
+		}),
+		"a freeze holds for a workspace member that is added later": inSoak(func(e *estate) {
 			act := func(ends bool) {
 				env, err := repairing.Find(e.t.Context(), e.Stage, e.site(), "main", "prod")
 				e.check(err)
@@ -70,7 +70,7 @@ func TestChangingWhoApproves(t *testing.T) {
 			if !during || frozen("later") || frozen("latest") {
 				e.t.Errorf("frozen before the unfreeze: %t; after it: %t and %t", during, frozen("later"), frozen("latest"))
 			}
-		},
+		}),
 		"without an approval, both lists hold until a revert": func(e *estate) {
 			e.mergeUnapproved(1, workspaceFile, "github:alice", "github:carol")
 			e.ends(0, "11111")
@@ -83,7 +83,7 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.mergeUnapproved(3, workspaceFile, "github:carol", "github:alice")
 			mayApprove(e, "alice", true)
 		},
-		"the review rule holds too": func(e *estate) {
+		"the review rule holds too": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, workspaceFile, `"requireReview": true`, `"requireReview": false`)
 			e.ends(0, "11111")
 			e.edit(2, rootB, "1", "2")
@@ -91,7 +91,7 @@ func TestChangingWhoApproves(t *testing.T) {
 			if e.approvePull("alice", 2) == nil {
 				e.t.Error("the author approved")
 			}
-		},
+		}),
 		"the present approver hands over, while a root is frozen": func(e *estate) {
 			e.freeze("c")
 			e.mergeApproved(1, rootC, "1", "2")
