@@ -31,7 +31,7 @@ func TestCancelledApplyKeepsItsStateAndResumesOnCommand(t *testing.T) {
 	w, cloud, tune := newCloudWorld(t)
 	stop := w.serveTuned(tune)
 	defer func() { stop() }()
-	here, on := pipe(t, filepath.Join(cloud, "slow.here")), pipe(t, filepath.Join(cloud, "slow.on"))
+	here, on := w.pause(cloud, "slow")
 	pr := w.proposeTargets(cloud, "slow", "last")
 	w.approved(pr, "pr-1")
 	log := regexp.MustCompile(`/logs/\w+`).FindString(w.notes())
@@ -40,7 +40,7 @@ func TestCancelledApplyKeepsItsStateAndResumesOnCommand(t *testing.T) {
 	w.watch.Busy = false
 	w.green(w.merge(pr))
 	w.watch.Busy = true
-	reached(w.ctx, t, here)
+	w.reached(here)
 	w.awaitLinked(pr.Head(), "chant/apply", "probe_target.slow: Creating...")
 
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "apply to prod")

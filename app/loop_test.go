@@ -38,8 +38,9 @@ type world struct {
 	ctx  context.Context
 	addr string // of the server
 
-	server *app.Server
-	watch  servertest.Server
+	server  *app.Server
+	watch   servertest.Server
+	unpause []func() // see pause
 }
 
 func newWorld(t *testing.T) *world {
@@ -118,6 +119,11 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	w.App.Deliver("http://"+w.addr+"/webhooks/github", w.Secret)
 	return func() {
 		cancel()
+		if w.t.Failed() {
+			for _, unpause := range w.unpause {
+				unpause()
+			}
+		}
 		if err := <-done; err != nil {
 			w.t.Error(err)
 		}

@@ -43,11 +43,11 @@ func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 	t.Parallel()
 	w, cloud, tune := newCloudWorld(t)
 	stop := w.serveTuned(tune)
-	here, on := pipe(t, filepath.Join(cloud, "slow.here")), pipe(t, filepath.Join(cloud, "slow.on"))
+	here, on := w.pause(cloud, "slow")
 	pr := w.proposeTargets(cloud, "slow")
 	w.approved(pr, "pr-1")
 	w.green(w.merge(pr))
-	reached(w.ctx, t, here)
+	w.reached(here)
 	w.watch.Busy = true
 	stopped := make(chan struct{})
 	go func() { defer close(stopped); stop() }()

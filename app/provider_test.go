@@ -4,10 +4,12 @@ package app_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -61,26 +63,37 @@ func made(cloud, name string) bool {
 	return err == nil
 }
 
-// pipe makes one that is open on both ends, so that neither side of it blocks to open
-// it.
-func pipe(t *testing.T, path string) *os.File {
-	t.Helper()
-	if err := syscall.Mkfifo(path, 0o600); err != nil {
-		t.Fatal(err)
-	}
+// pause makes each change of a target write to here, and then wait for a line on on.
+//
+// A server stops only after its running steps, so the pipes are removed and closed when the test's context ends
+// or a failed test stops its server. A change that waits then fails, and later ones do not wait.
+func (w *world) pause(cloud, target string) (here, on *os.File) {
+	w.t.Helper()
+	return w.pipe(filepath.Join(cloud, target+".here")), w.pipe(filepath.Join(cloud, target+".on"))
+}
+
+// pipe makes one that is open on both ends, so that neither side of it blocks to open it.
+func (w *world) pipe(path string) *os.File {
+	w.t.Helper()
+	must(w.t)(nil, syscall.Mkfifo(path, 0o600))
 	f, err := os.OpenFile(path, os.O_RDWR|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		t.Fatal(err)
+		w.t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = f.Close() })
+	remove := sync.OnceFunc(func() {
+		_ = os.Remove(path) // first, because opening a pipe without another end blocks
+		_ = f.Close()
+	})
+	w.unpause = append(w.unpause, remove)
+	context.AfterFunc(w.ctx, remove)
+	w.t.Cleanup(remove)
 	return f
 }
 
-// reached returns once somebody wrote to a pipe.
-func reached(ctx context.Context, t *testing.T, p *os.File) {
-	t.Helper()
-	defer context.AfterFunc(ctx, func() { _ = p.Close() })()
-	if _, err := p.Read(make([]byte, 16)); err != nil {
-		t.Fatal(err)
+// reached returns once a paused change has written to its pipe.
+func (w *world) reached(here *os.File) {
+	w.t.Helper()
+	if _, err := here.Read(make([]byte, 16)); err != nil {
+		w.t.Fatalf("no change reached the pause: %v", errors.Join(w.ctx.Err(), err))
 	}
 }

@@ -3,7 +3,6 @@
 package app_test
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -47,8 +46,7 @@ func reloadDuringApply(t *testing.T, before, after string, ended func(*world, *f
 		return tuning{text: func(text string) string { return tune.text(text) + more }}
 	}
 	defer w.serveTuned(with(before))()
-	here := pipe(t, filepath.Join(cloud, "slow.here"))
-	on := pipe(t, filepath.Join(cloud, "slow.on"))
+	here, on := w.pause(cloud, "slow")
 	const checksKey = "resource \"terraform_data\" \"key\" {\n  provisioner \"local-exec\" {\n    command = \"test $KEY = rotated-key\"\n  }\n}\n"
 	pr := w.proposeFiles("both", map[string]string{
 		"roots/net/targets.tf": inCloud(cloud) + "resource \"probe_target\" \"slow\" {\n  name = \"slow\"\n}\n",
@@ -57,7 +55,7 @@ func reloadDuringApply(t *testing.T, before, after string, ended func(*world, *f
 	w.approved(pr, "pr-1")
 	w.green(w.merge(pr))
 	w.watch.Busy = true
-	reached(w.ctx, t, here)
+	w.reached(here)
 	for range 2 {
 		must(t)(nil, w.server.Swap(w.ctx, w.tuned(with(after))))
 	}

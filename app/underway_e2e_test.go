@@ -52,8 +52,7 @@ func planDuringApply(t *testing.T, failure string, ended func(w *world, open *fo
 	w.green(w.merge(created))
 	w.awaitStatus(created.Head(), "chant/apply", "success", "applied")
 
-	here := pipe(t, filepath.Join(cloud, "slow.here"))
-	on := pipe(t, filepath.Join(cloud, "slow.on"))
+	here, on := w.pause(cloud, "slow")
 	must(t)(nil, os.WriteFile(filepath.Join(cloud, "slow.fails"), []byte(failure), 0o600))
 	replaced := w.proposeFiles("replaced", ofKind("large"))
 	w.approved(replaced, "pr-2")
@@ -61,9 +60,9 @@ func planDuringApply(t *testing.T, failure string, ended func(w *world, open *fo
 	w.approved(open, "pr-3")
 	w.green(w.merge(replaced))
 	w.watch.Busy = true
-	reached(w.ctx, t, here)
+	w.reached(here)
 	must(t)(on.WriteString("on\n"))
-	reached(w.ctx, t, here)
+	w.reached(here)
 	w.said(open, "chant plan")
 	w.await("a plan of the half-done root", func() bool { return strings.Contains(w.notes(), "`probe_target.slow` in `app`: new, a create") })
 	if notes := w.notes(); !strings.Contains(notes, "An apply is changing `app`") || strings.Contains(notes, "does not count") {
