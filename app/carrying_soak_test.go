@@ -3,6 +3,7 @@
 package app_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -46,4 +47,33 @@ func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "green-"+merge[:12]+" pr-apply-round-2")))
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.await("one apply before the round and one of it", func() bool { return w.completed("apply") == 2 })
+}
+
+// What nobody measured yet is measured from where recording began.
+func TestWhatMergedBeforeTheFirstGreenCommitIsAppliedWithIt(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	defer w.serve()()
+	first := w.propose("wider", "app", "listens in", "serves")
+	w.approved(first, "pr-1")
+	w.merge(first)
+	second := w.proposeFiles("docs", map[string]string{"NOTES.md": "Nothing to deploy.\n"})
+	w.green(must(t)(second.Merge("merge", w.Alice)).(string))
+	w.awaitStatus(first.Head(), "chant/apply", "success", "applied")
+	w.holds("app", "service", "serves 10.0.0.0/16")
+}
+
+func TestAReadThatFailsOnceBeforeTheFirstStepDelaysTheApplyOnly(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	defer w.serve()()
+	pr := w.propose("wider", "app", "listens in", "serves")
+	w.approved(pr, "pr-1")
+	w.Forge.Faults.Fail(w.onceDecided(), 502, 1)
+	w.green(w.merge(pr))
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("app", "service", "serves 10.0.0.0/16")
+	if left, _ := filepath.Glob(filepath.Join(w.Dir, "server", "runs", "apply-*")); len(left) > 1 {
+		t.Errorf("directories of runs that are over: %v", left)
+	}
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -110,6 +111,28 @@ func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 	w.holds("app", "service", "serves 10.0.0.0/16")
 	w.awaitDriftedRoots("0")
 
+	applied := "serves"
+	if testenv.Soak {
+		pr, applied = w.overtakeCorrections(merge), "answers in"
+	}
+
+	// A requested correction updates the result of the last check.
+	w.editState("app", applied, "listens in")
+	w.awaitDriftedRoots("1")
+	must(t)(w.Forge.As(w.Alice).Comment(pr, "chant correct prod app"))
+	w.await("the plan of the request", func() bool {
+		comments := w.Repo.Comments(pr.Number)
+		line = regexp.MustCompile(`(?m)^chant approve green-repair1 .*`).FindString(comments[len(comments)-1].Body)
+		return line != ""
+	})
+	must(t)(w.Forge.As(w.Alice).Comment(pr, line))
+	w.await("no drifted roots", func() bool { return w.hasDriftedRoots("0") })
+	w.holds("app", "service", applied+" 10.0.0.0/16")
+}
+
+// overtakeCorrections ends one waiting correction by hand and another by a merge, whose pull request it returns.
+func (w *world) overtakeCorrections(merge string) *forgetest.Pull {
+	w.t.Helper()
 	// Drift that goes away closes its gate.
 	w.editState("app", "serves", "listens in")
 	w.awaitDriftedRoots("1")
@@ -124,26 +147,11 @@ func TestScheduledDriftWaitsForItsOwnApproval(t *testing.T) {
 
 	// A waiting correction does not hold up a merge.
 	next := w.propose("again", "app", "serves", "answers in")
-	must(t)(w.Forge.As(w.Alice).Comment(next, w.approveLineOf(next, "pr-2")))
+	must(w.t)(w.Forge.As(w.Alice).Comment(next, w.approveLineOf(next, "pr-2")))
 	w.await("the second approval", func() bool { return strings.Contains(w.Repo.Comments(next.Number)[0].Body, "Approved by") })
-	if merge, err = next.Merge("merge", w.Alice); err != nil {
-		t.Fatal(err)
-	}
-	w.green(merge)
+	w.green(forgetest.Must(next.Merge("merge", w.Alice)))
 	w.awaitStatus(next.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "service", "answers in 10.0.0.0/16")
 	w.awaitDriftedRoots("0")
-
-	// A requested correction updates the result of the last check.
-	w.editState("app", "answers in", "serves")
-	w.awaitDriftedRoots("1")
-	must(t)(w.Forge.As(w.Alice).Comment(next, "chant correct prod app"))
-	w.await("the plan of the request", func() bool {
-		comments := w.Repo.Comments(next.Number)
-		line = regexp.MustCompile(`(?m)^chant approve green-repair1 .*`).FindString(comments[len(comments)-1].Body)
-		return line != ""
-	})
-	must(t)(w.Forge.As(w.Alice).Comment(next, line))
-	w.await("no drifted roots", func() bool { return w.hasDriftedRoots("0") })
-	w.holds("app", "service", "answers in 10.0.0.0/16")
+	return next
 }

@@ -42,7 +42,11 @@ const releasedRule = "rules: [{name: production, contact: platform, envs: [prod]
 //	secret     open and approved. It changes a sensitive output of vault, which client reads.
 func TestReleasedServerIsTakenOver(t *testing.T) {
 	t.Parallel()
-	for _, repo := range []string{"plain", "ruled"} {
+	repos := []string{"ruled"}
+	if testenv.Soak {
+		repos = append(repos, "plain")
+	}
+	for _, repo := range repos {
 		t.Run(repo, func(t *testing.T) {
 			t.Parallel()
 			w := newReleasedWorld(t, repo)
@@ -75,6 +79,9 @@ func TestReleasedServerIsTakenOver(t *testing.T) {
 			w.expectReleasedNotes()
 			w.expectNote("commented", "applied")
 		})
+	}
+	if !testenv.Soak {
+		return
 	}
 	// Only its marker identifies a note then, and only the forge can confirm an approval.
 	t.Run("without the database", func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -26,6 +27,9 @@ func TestAReloadDuringAnApply(t *testing.T) {
 			w.holds("app", "service", "listens in 10.0.0.0/16")
 		})
 	})
+	if !testenv.Soak {
+		return
+	}
 	t.Run("it ends without the rule that it began under, and with rotated credentials", func(t *testing.T) {
 		t.Parallel()
 		reloadDuringApply(t, oneApproval+key("revoked-key"), key("rotated-key"), func(w *world, pr *forgetest.Pull) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -92,19 +93,21 @@ func TestOnlyAPlanOfAPullRequestReliesOnAnEarlierRead(t *testing.T) {
 	must(t)(pr.Push(w.targets("third"), w.Bob))
 	w.expect("a push after the fork's plan", pr, true, false)
 
-	must(t)(nil, pr.Close(w.Bob))
-	w.idle()
-	must(t)(nil, pr.Reopen(w.Bob))
-	w.expect("reopened", pr, false, true)
-	w.setB("first")
-	w.pushReadme(pr)
-	w.expect("a push after reopening", pr, true, true)
-	w.said(pr, "chant plan")
-	w.expect("chant plan", pr, false, false)
+	if testenv.Soak {
+		must(t)(nil, pr.Close(w.Bob))
+		w.idle()
+		must(t)(nil, pr.Reopen(w.Bob))
+		w.expect("reopened", pr, false, true)
+		w.setB("first")
+		w.pushReadme(pr)
+		w.expect("a push after reopening", pr, true, true)
+		w.said(pr, "chant plan")
+		w.expect("chant plan", pr, false, false)
 
-	w.setB(setByHand)
-	w.pushReadme(pr)
-	w.expect("before the approval", pr, true, false)
+		w.setB(setByHand)
+		w.pushReadme(pr)
+		w.expect("before the approval", pr, true, false)
+	}
 	w.approved(pr, "pr-2")
 	must(t)(w.Repo.Commit("main", map[string]string{"NOTES.md": "Unrelated.\n"}, w.Alice))
 	w.green(w.merge(pr))
@@ -114,6 +117,9 @@ func TestOnlyAPlanOfAPullRequestReliesOnAnEarlierRead(t *testing.T) {
 	}
 	if notes := w.notes(); !strings.Contains(notes, "undoes 1 change made outside Terraform") {
 		t.Errorf("the note does not explain the wait:\n%s", notes)
+	}
+	if !testenv.Soak {
+		return
 	}
 
 	stop()

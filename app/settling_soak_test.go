@@ -3,11 +3,14 @@
 package app_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app"
+	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -162,4 +165,113 @@ func TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord(t *testing.T) {
 		t.Errorf("recorded as %s", rec)
 	}
 	w.awaitStatus(broken, "chant/apply", "failure", "failed to plan: app")
+}
+
+func TestOnlyTheDefaultBranchIsRecordedWhereNothingBindsTheEnv(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	must(t)(w.Repo.Commit("main", map[string]string{"chant.workspace.json": `{"name":"two-roots","schema":1,"minReader":"0.108.0"}`}, w.Alice))
+	defer w.serve()()
+	w.idle()
+	pushed := must(t)(w.Repo.Commit("dependabot/x", map[string]string{"roots/app/x.tf": "# x\n"}, w.Bob)).(string)
+	w.idle()
+	tip := must(t)(w.Repo.Commit("main", map[string]string{"x.txt": "1"}, w.Alice)).(string)
+	w.awaitRecord(tip)
+	if all := strings.Join(w.records(), " "); strings.Contains(all, pushed) {
+		t.Errorf("what a branch holds was recorded: %s", all)
+	}
+	if n := w.logged(`kind=record.*dependabot/x`); n != 0 {
+		t.Errorf("%d record jobs ran", n)
+	}
+}
+
+func TestACommitThatDoesNotLoadIsRecordedSoAndHoldsNothingUp(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	comp := must(t)(w.Repo.ReadFile("main", "net.component.json")).(string)
+	defer w.serve()()
+	broken := w.propose("broken", "app", "listens in", "serves")
+	must(t)(w.Repo.Commit("broken", map[string]string{"net.component.json": comp[:len(comp)/2]}, w.Bob))
+	w.awaitStatus(broken.Head(), "chant/plan", "failure", "")
+	merge := must(t)(broken.Merge("merge", w.Alice)).(string)
+	w.awaitStatus(merge, "chant/apply", "failure", "failed to plan: net.component.json")
+	w.awaitStatus(broken.Head(), "chant/apply", "failure", "failed to plan: net.component.json")
+	tip := must(t)(w.Repo.Commit("main", map[string]string{"net.component.json": comp}, w.Alice)).(string)
+	w.awaitRecord(tip)
+	w.green(tip)
+	w.await("the tag", func() bool {
+		tags, _ := w.Repo.Tags()
+		return strings.Contains(fmt.Sprint(tags), tip)
+	})
+	w.awaitStatus(tip, "chant/apply", "pending", "not covered")
+}
+
+func TestTheRootDeclaredAsAMemberIsRecordedOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.edit("chant.workspace.json", `"schema": 1,`, `"schema": 1, "members":[{"name":"estate","dir":".","kind":"chant"}],`)
+	defer w.serve()()
+	for i := range 2 {
+		w.awaitRecord(must(t)(w.Repo.Commit("main", map[string]string{"x.txt": fmt.Sprint(i)}, w.Alice)).(string))
+	}
+	pr := w.propose("wider", "app", "listens in", "serves")
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root, 1 resource to change")
+	if n := w.logged(`kind=record`); n > 6 {
+		t.Errorf("%d record jobs for 3 commits", n)
+	}
+}
+
+func TestTheOnlyApproverIsCalledOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.edit("chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "approvers": ["`+w.principal()+`"]`)
+	defer w.serve()()
+	pr := w.propose("wider", "app", "listens in", "serves")
+	w.await("the call", func() bool { return strings.Contains(w.notes(), "@alice: plan") })
+	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "pr-1")))
+	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
+	w.awaitText("**Resolved:** this approval was given")
+	if n := strings.Count(w.notes(), "@alice: plan"); n != 1 {
+		t.Errorf("called %d times", n)
+	}
+}
+
+func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.edit("chant.workspace.json", `"envs": [{`, `"envs": [{ "name": "staging", "branch": "main", "gate": "stage-apply", "components": ["*"] }, { "components": ["*"],`)
+	stop := w.serve()
+	merged := w.propose("first", "net", "10.0.0.0/16", "10.1.0.0/16")
+	w.awaitStatus(merged.Head(), "chant/plan@prod", "success", "")
+	merge := must(t)(merged.Merge("merge", w.Alice)).(string)
+	w.awaitStatus(merged.Head(), "chant/apply@prod", "pending", "waits for the checks")
+	open := w.propose("wider", "app", "listens in", "serves")
+	w.awaitStatus(open.Head(), "chant/plan@prod", "success", "")
+
+	if err := w.Repo.DeleteBranch("chant/lifecycle", w.Alice); err != nil {
+		t.Fatal(err)
+	}
+	stop()
+	stop = w.serve() // a sweep looks at everything
+	w.watch.Busy = true
+	for _, sha := range []string{merged.Head(), open.Head(), merge} {
+		for _, env := range []string{"prod", "staging"} {
+			w.awaitStatus(sha, "chant/apply@"+env, "failure", "chant ledger accept")
+		}
+	}
+	stop()
+	path, err := w.Config(anyPort)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	must(t)(app.AcceptLedger(w.ctx, c, "acme/infra"))
+	defer w.serve()()
+	w.watch.Busy = false
+	w.awaitStatus(open.Head(), "chant/apply@prod", "success", "before the merge")
+	w.awaitStatus(open.Head(), "chant/apply@staging", "success", "before the merge")
+	w.awaitStatus(merge, "chant/apply@staging", "success", "")
 }

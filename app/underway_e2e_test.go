@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -29,6 +30,9 @@ func TestAPlanDuringAnApplyAsksForNoNewApproval(t *testing.T) {
 			}
 		})
 	})
+	if !testenv.Soak {
+		return
+	}
 	t.Run("failed", func(t *testing.T) {
 		t.Parallel()
 		planDuringApply(t, "before create", func(w *world, open *forgetest.Pull) {

@@ -161,6 +161,9 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	sha := u.merge(small, "squash")
 	u.wantPlain(small, u.sees(small, "applied", "applied in dev, staging and prod", "approved by alice"))
 	u.status(sha, "chant/apply", "success", "applied in dev, staging, prod")
+	if !testenv.Soak {
+		return
+	}
 
 	broken := u.propose("broken", "Use an unknown variable", u.edits("envs/staging/app/main.tf", `"staging"`, "var.name"))
 	u.sees(broken, "plan-failed", "the plan failed in staging", "Push a fix")

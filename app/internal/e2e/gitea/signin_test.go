@@ -70,12 +70,6 @@ func (u pagesUser) press(button string, texts ...string) {
 	u.react()
 }
 
-func (u pagesUser) openLatestRun() {
-	u.t.Helper()
-	u.Open(u.pages + "/runs")
-	u.Follow(`td a[href^="/runs/"]`)
-}
-
 func TestOnlyTeamsThatReadCodeSeeThePages(t *testing.T) {
 	t.Parallel()
 	u := newPagesUser(t, "erin")

@@ -4,7 +4,11 @@ package soundness_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 // Every fault alone, so that none hides behind another one.
@@ -34,5 +38,173 @@ func TestAKilledServerEndsWhereOneThatLivedEnds(t *testing.T) {
 			w.start()
 			w.ended(w.crashes(struck), "two")
 		})
+	}
+}
+
+// stage is where in the loop a fault happens.
+type stage int
+
+const (
+	planning stage = iota
+	approving
+	merging
+	greening
+)
+
+// fault is one externally visible point of soundness ("Fault points").
+type fault struct {
+	name  string
+	stage stage
+	// request and command are alternatives: where the fault happens.
+	request func(*world) func(request) bool
+	when    when
+	command string // of terraform
+	place   string
+	// late: what was under way when the server was killed is carried out all the
+	// same, once the next server runs.
+	late bool
+	// lost: the server lives on and only the answer is lost.
+	lost bool
+}
+
+// faults are in the order in which the loop comes to them.
+var faults = []fault{
+	{name: "after the delivery was acknowledged", stage: planning, request: api("GET", "/pulls/1$", ""), when: before},
+	{name: "while the pull request is planned", stage: planning, command: "plan", place: "start"},
+	{name: "after the plan was made and before it is stored", stage: planning, command: "show", place: "end"},
+	{name: "before the note is posted", stage: planning, request: api("POST", "/issues/1/comments$", "chant-pr:prod"), when: before},
+	{name: "after the note was posted", stage: planning, request: api("POST", "/issues/1/comments$", "chant-pr:prod"), when: after},
+	{name: "the answer to the note is lost", stage: planning, request: api("POST", "/issues/1/comments$", "chant-pr:prod"), when: after, lost: true},
+	{name: "before the plan's status is set", stage: planning, request: api("POST", "/statuses/", "planned: "), when: before},
+	{name: "after the plan's status was set", stage: planning, request: api("POST", "/statuses/", "planned: "), when: after},
+	{name: "the answer to the plan's status is lost", stage: planning, request: api("POST", "/statuses/", "planned: "), when: after, lost: true},
+
+	{name: "before the comment is read", stage: approving, request: api("GET", "/issues/comments/", ""), when: before},
+	{name: "before the approval is pushed", stage: approving, request: pushed(ledgerRef), when: before},
+	{name: "the approval's push ends after the restart", stage: approving, request: pushed(ledgerRef), when: before, late: true},
+	{name: "after the approval was pushed", stage: approving, request: pushed(ledgerRef), when: after},
+	{name: "the answer to the approval's push is lost", stage: approving, request: pushed(ledgerRef), when: after, lost: true},
+	{name: "after the approval's reaction", stage: approving, request: api("POST", "/reactions$", "+1"), when: after},
+	{name: "after the note says who approved", stage: approving, request: api("PATCH", "/issues/comments/", "Approved by"), when: after},
+
+	{name: "before the merge record is pushed", stage: merging, request: pushed(ledgerRef), when: before},
+	{name: "the merge record's push ends after the restart", stage: merging, request: pushed(ledgerRef), when: before, late: true},
+	{name: "after the merge record was pushed", stage: merging, request: pushed(ledgerRef), when: after},
+
+	{name: "before the green tag is pushed", stage: greening, request: pushed("refs/tags/ci/green/"), when: before},
+	{name: "after the green tag was pushed", stage: greening, request: pushed("refs/tags/ci/green/"), when: after},
+	{name: "before the lease is pushed", stage: greening, request: pushed(leaseRefs), when: before},
+	{name: "the lease's push ends after the restart", stage: greening, request: pushed(leaseRefs), when: before, late: true},
+	{name: "after the lease was pushed", stage: greening, request: pushed(leaseRefs), when: after},
+	{name: "before the base of the apply is pushed", stage: greening, request: base, when: before},
+	{name: "after the base of the apply was pushed", stage: greening, request: base, when: after},
+	{name: "while the green commit is planned", stage: greening, command: "plan", place: "start"},
+	{name: "before the attempt is pushed", stage: greening, request: attempt, when: before},
+	{name: "after the attempt was pushed", stage: greening, request: attempt, when: after},
+	{name: "before terraform applies", stage: greening, command: "apply", place: "start"},
+	{name: "terraform applies on while the next server starts", stage: greening, command: "apply", place: "start", late: true},
+	{name: "after terraform applied", stage: greening, command: "apply", place: "end"},
+	{name: "while the outputs of what was applied are read", stage: greening, command: "output", place: "start"},
+	{name: "before the apply record is pushed", stage: greening, request: applyRecord, when: before},
+	{name: "the apply record's push ends after the restart", stage: greening, request: applyRecord, when: before, late: true},
+	{name: "after the apply record was pushed", stage: greening, request: applyRecord, when: after},
+	{name: "after the note says applied", stage: greening, request: api("PATCH", "/issues/comments/", "applied"), when: after},
+	{name: "after the apply's status was set", stage: greening, request: api("POST", "/statuses/", "applied: "), when: after},
+}
+
+const leaseRefs = "refs/chant/lease/"
+
+func api(method, path, body string) func(*world) func(request) bool {
+	return func(*world) func(request) bool { return call(method, path, body) }
+}
+
+func pushed(prefix string) func(*world) func(request) bool {
+	return func(*world) func(request) bool { return push(prefix) }
+}
+
+// base, attempt and applyRecord are the pushes of an apply, told apart by what is
+// there already and by what terraform did in between.
+func base(w *world) func(request) bool {
+	return func(r request) bool { return push(ledgerRef)(r) && !hasBase(w) }
+}
+
+func attempt(w *world) func(request) bool {
+	return func(r request) bool { return push(ledgerRef)(r) && hasBase(w) && w.tool.runs("apply") == 0 }
+}
+
+func hasBase(w *world) bool { return len(w.onLedger(record.BasePath("", "prod"))) > 0 }
+
+// applyRecord's push also releases the lease.
+func applyRecord(w *world) func(request) bool {
+	return func(r request) bool { return push(ledgerRef)(r) && w.tool.runs("apply") > 0 }
+}
+
+// lanes is in how many loops the faults are dealt out: several strike one loop,
+// one after the other, each on the server that came after the one before.
+const lanes = 4
+
+// crashes plays the loop with faults in it.
+func (w *world) crashes(faults []fault) *forgetest.Pull {
+	w.t.Helper()
+	at := func(s stage, stimulus func()) {
+		w.t.Helper()
+		w.struck(slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return f.stage != s }), stimulus)
+	}
+	w.idle() // so that the next push is the one that is meant
+	var pr *forgetest.Pull
+	at(planning, func() { pr = w.propose("two", tf("app", plain("two"))) })
+	line := w.line(pr, opOf(pr))
+	w.awaitStatus(pr.Head(), "chant/plan", "success", "planned: 1 root")
+	at(approving, func() { must(w.Forge.As(w.Alice).Comment(pr, line))(w.t) })
+	w.awaitNote(pr, "Approved by")
+	var merge string
+	at(merging, func() { merge = must(pr.Merge("merge", w.Alice))(w.t) })
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
+	at(greening, func() { w.green(merge) })
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.awaitNote(pr, "applied")
+	return pr
+}
+
+// strike arms the fault, does what leads to it, and lets it happen. After an
+// earlier fault of the same stage it is the restart that leads to it, so a fault
+// leaves its server down until the next one is armed.
+func (w *world) strike(f fault, stimulus func()) {
+	w.t.Helper()
+	w.t.Logf("fault: %s", f.name)
+	if f.command != "" {
+		stop := w.tool.at(w.t, f.command, f.place)
+		w.resume()
+		stimulus()
+		stop.wait(w.ctx)
+		w.server.kill()
+		if f.late {
+			w.start()
+		}
+		stop.release() // what ran when the server died lives on
+		return
+	}
+	pt := w.proxy.at(f.when, f.request(w))
+	w.resume()
+	stimulus()
+	pt.wait(w.ctx, w.t)
+	if f.lost {
+		pt.on <- drop
+		return
+	}
+	w.server.kill()
+	if f.late {
+		w.start()
+		pt.on <- goOn
+		return
+	}
+	pt.on <- drop
+}
+
+// resume starts the server where a fault left it down.
+func (w *world) resume() {
+	w.t.Helper()
+	if !w.server.running() {
+		w.start()
 	}
 }

@@ -4,6 +4,7 @@ package soundness_test
 
 import (
 	"net/http"
+	"slices"
 	"testing"
 	"time"
 
@@ -76,5 +77,65 @@ func TestStatusesThatCannotBeSetStopNothing(t *testing.T) {
 	w.holds("app", "two")
 	if n := len(w.Repo.AllStatuses(pr.Head())); n != 0 {
 		t.Errorf("%d statuses", n)
+	}
+}
+
+// Deliveries come last to first, each twice, and again under a new name: the loop
+// ends as if each had come once.
+func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, oneRoot(), settings{})
+	w.Forge.Faults.DropDeliveries("", 0)
+	w.start()
+	w.idle()
+	sent := 0
+	flush := func() {
+		t.Helper()
+		all := w.Forge.Deliveries()
+		fresh := all[sent:]
+		sent = len(all)
+		for _, d := range slices.Backward(fresh) {
+			for range 2 {
+				post(w, d.Header, d.Body, http.StatusAccepted)
+			}
+			again := d.Header.Clone()
+			again.Set("X-Github-Delivery", "again-"+d.GUID)
+			post(w, again, d.Body, http.StatusAccepted)
+		}
+	}
+	pr := w.propose("two", tf("app", plain("two")))
+	flush()
+	line := w.line(pr, opOf(pr))
+	must(w.Forge.As(w.Alice).Comment(pr, line))(t)
+	flush()
+	w.awaitNote(pr, "Approved by")
+	merge := must(pr.Merge("merge", w.Alice))(t)
+	flush()
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
+	w.green(merge)
+	flush()
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	for _, d := range w.Forge.Deliveries() { // the whole history once more
+		post(w, d.Header, d.Body, http.StatusAccepted)
+	}
+	w.idle()
+	w.ended(pr, "two")
+}
+
+// A slow forge is waited for, and what happened meanwhile is not lost.
+func TestAHeadPushedWhileTheForgeIsSlowIsPlanned(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, oneRoot(), settings{})
+	w.start()
+	w.idle()
+	slow := w.proxy.at(before, call("POST", "/issues/1/comments$", "chant-pr:prod"))
+	pr := w.propose("two", tf("app", plain("two")))
+	slow.wait(w.ctx, t)
+	head := must(pr.Push(tf("app", plain("three")), w.Bob))(t)
+	slow.on <- goOn
+	w.awaitStatus(head, "chant/plan", "success", "planned")
+	w.awaitNote(pr, head[:12])
+	if n := len(w.Repo.Comments(pr.Number)); n != 1 {
+		t.Errorf("%d comments, want the note", n)
 	}
 }

@@ -3,6 +3,7 @@
 package soundness_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -179,4 +180,56 @@ func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 	if n := w.tool.runs("apply"); n != 1 {
 		t.Errorf("terraform applied %d times, want once", n)
 	}
+}
+
+// late is a reader that reads a state of somebody else once it made its resource, and
+// fails as long as that is not there.
+func late(value, path string) string {
+	return header + fmt.Sprintf(`variable "from" { type = string }
+resource "terraform_data" "service" {
+  input = "reads ${var.from}"
+}
+data "terraform_remote_state" "word" {
+  backend    = "local"
+  config     = { path = %q }
+  depends_on = [terraform_data.service]
+}
+output "value" { value = "${terraform_data.service.output} %s ${data.terraform_remote_state.word.outputs.word}" }
+`, path, value)
+}
+
+const aWord = `{"version":4,"terraform_version":"1.11.4","serial":1,"lineage":"11111111-2222-3333-4444-555555555555","outputs":{"word":{"value":"and more","type":"string"}},"resources":[]}`
+
+// An approval that is revoked before a group starts starts none of it.
+func TestAGroupWhoseApprovalFellDoesNotStart(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, grouped(), settings{})
+	w.start()
+	pr := w.changeBoth("two")
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	planning := w.tool.at(t, "plan", "start")
+	w.green(merge)
+	planning.wait(w.ctx)
+	w.Forge.Advance(2e9)
+	w.revoked(pr, opOf(pr))
+	planning.release()
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "not covered")
+	if n := w.tool.runs("apply"); n != 0 {
+		t.Errorf("terraform applied %d times", n)
+	}
+	w.holds("net", "")
+	w.holds("app", "")
+}
+
+// both reads of two others.
+const both = header + `variable "from" { type = string }
+variable "zone" { type = string }
+resource "terraform_data" "service" {
+  input = "reads ${var.from} in ${var.zone}"
+}
+`
+
+func dnsState(value string) string {
+	return fmt.Sprintf(`{"version":4,"terraform_version":"1.11.4","serial":1,"lineage":"11111111-2222-3333-4444-666666666666","outputs":{"value":{"value":%q,"type":"string"}},"resources":[]}`, value)
 }

@@ -30,9 +30,3 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(b.state)
 	}
 }
-
-func (b *backend) set(refuses bool, state []byte) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.refuses, b.state = refuses, state
-}

@@ -66,3 +66,9 @@ func TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain(t *testing.T) {
 		t.Errorf("kept are still %v", left)
 	}
 }
+
+func (b *backend) set(refuses bool, state []byte) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.refuses, b.state = refuses, state
+}

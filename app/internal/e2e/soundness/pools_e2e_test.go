@@ -300,7 +300,11 @@ func TestASharedPlanEqualsThatOfOneMachine(t *testing.T) {
 	f.run("two", "default")
 	again := func() { must(f.Forge.As(f.Alice).Comment(pr, "chant plan"))(t) }
 
-	for i, kind := range []string{"part", "plan"} {
+	kinds := []string{"part"}
+	if testenv.Soak {
+		kinds = append(kinds, "plan")
+	}
+	for i, kind := range kinds {
 		before := f.tool.runs("plan")
 		held := f.holdOnePart(parts, again)
 		f.noSecretInParts()
@@ -323,7 +327,9 @@ func TestASharedPlanEqualsThatOfOneMachine(t *testing.T) {
 			t.Errorf("the worker %s has planned nothing: %v", name, f.ran())
 		}
 	}
-	f.pushEndsTheParts(pr, parts, again)
+	if testenv.Soak {
+		f.pushEndsTheParts(pr, parts, again)
+	}
 }
 
 // noSecretInParts looks into the results, which are compressed.

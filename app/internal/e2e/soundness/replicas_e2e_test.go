@@ -15,7 +15,6 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
-	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
@@ -120,40 +119,6 @@ func (r *replicas) balance(w http.ResponseWriter, request *http.Request) {
 		}
 	}
 	w.WriteHeader(http.StatusServiceUnavailable)
-}
-
-// appliedOnce checks that everything happened, and nothing twice.
-func (r *replicas) appliedOnce(pulls []*forgetest.Pull, names []string, newest string) {
-	r.t.Helper()
-	for _, name := range names {
-		r.holds(name, "b")
-	}
-	if n := r.tool.runs("apply"); n != len(names) {
-		r.t.Errorf("terraform applied %d times, want once a root", n)
-	}
-	if got := r.applied("prod"); got != newest {
-		r.t.Errorf("the ledger says %q was applied, want %q", got, newest)
-	}
-	r.idle()
-	for _, pr := range pulls {
-		if n := len(r.approvals(opOf(pr))); n != 1 {
-			r.t.Errorf("%d approvals of #%d on the ledger, want one", n, pr.Number)
-		}
-		r.saidOnce(pr)
-	}
-	for i, s := range r.running {
-		s.stop()
-		if log := string(must(os.ReadFile(r.logOf(i)))(r.t)); !strings.Contains(log, `msg="job done"`) {
-			r.t.Errorf("replica %d did no work", i)
-		} else {
-			for line := range strings.Lines(log) {
-				if strings.Contains(line, "unknown revision") {
-					r.t.Errorf("replica %d relied on a commit that only the other one had fetched: %s", i, line)
-				}
-			}
-		}
-	}
-	r.settled()
 }
 
 // applier returns the replica that has a step on its disk.

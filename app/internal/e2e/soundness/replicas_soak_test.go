@@ -5,6 +5,8 @@ package soundness_test
 import (
 	"database/sql"
 	"fmt"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -80,4 +82,38 @@ func TestAnotherReplicaStopsOnlyTheStepThatWasLost(t *testing.T) {
 	must(r.Forge.As(r.Alice).Comment(pr, "chant apply prod net"))(t)
 	r.awaitStatus(pr.Head(), "chant/apply", "success", "applied: 2 roots")
 	r.holds("app", "two")
+}
+
+// appliedOnce checks that everything happened, and nothing twice.
+func (r *replicas) appliedOnce(pulls []*forgetest.Pull, names []string, newest string) {
+	r.t.Helper()
+	for _, name := range names {
+		r.holds(name, "b")
+	}
+	if n := r.tool.runs("apply"); n != len(names) {
+		r.t.Errorf("terraform applied %d times, want once a root", n)
+	}
+	if got := r.applied("prod"); got != newest {
+		r.t.Errorf("the ledger says %q was applied, want %q", got, newest)
+	}
+	r.idle()
+	for _, pr := range pulls {
+		if n := len(r.approvals(opOf(pr))); n != 1 {
+			r.t.Errorf("%d approvals of #%d on the ledger, want one", n, pr.Number)
+		}
+		r.saidOnce(pr)
+	}
+	for i, s := range r.running {
+		s.stop()
+		if log := string(must(os.ReadFile(r.logOf(i)))(r.t)); !strings.Contains(log, `msg="job done"`) {
+			r.t.Errorf("replica %d did no work", i)
+		} else {
+			for line := range strings.Lines(log) {
+				if strings.Contains(line, "unknown revision") {
+					r.t.Errorf("replica %d relied on a commit that only the other one had fetched: %s", i, line)
+				}
+			}
+		}
+	}
+	r.settled()
 }

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // twin is a root whose plan reads the same after a change of what it does.
@@ -42,6 +44,10 @@ var twins = []twin{
 // carry must not apply.
 func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	t.Parallel()
+	twins := twins
+	if !testenv.Soak {
+		twins = twins[:1]
+	}
 	empty := header + "resource \"terraform_data\" \"nothing\" {\n  count = 0\n}\n"
 	p := project{roots: []root{{name: "kept", tf: empty}, {name: "backend", tf: empty}, {name: "library", tf: empty}}}
 	for _, tw := range twins {

@@ -57,3 +57,31 @@ func TestACommitThatGoesGreenDuringAnApplyFollowsIt(t *testing.T) {
 		t.Errorf("apply records: %v, last %s", files, w.applied("prod"))
 	}
 }
+
+// While a server was down another one applied in its place: what it had planned
+// before is over, and a fresh plan decides.
+func TestARunThatWasTakenOverAppliesNoPlanOfItsOwn(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, oneRoot(), settings{})
+	w.start()
+	pr := w.propose("two", tf("app", plain("two")))
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	claimed := w.proxy.at(after, attempt(w))
+	w.green(merge)
+	claimed.wait(w.ctx, t)
+	w.server.kill()
+	claimed.on <- drop
+	planned := w.tool.runs("plan")
+
+	w.takeOver()
+	w.start()
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("app", "two")
+	if n := w.tool.runs("plan") - planned; n != 1 {
+		t.Errorf("%d fresh plans, want one", n)
+	}
+	if n := w.tool.runs("apply"); n != 1 {
+		t.Errorf("terraform applied %d times", n)
+	}
+}

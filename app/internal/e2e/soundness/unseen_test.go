@@ -63,34 +63,6 @@ func (w *world) resumeInterrupted(pr *forgetest.Pull, applies int) {
 	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(w.t)
 }
 
-// While a server was down another one applied in its place: what it had planned
-// before is over, and a fresh plan decides.
-func TestARunThatWasTakenOverAppliesNoPlanOfItsOwn(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, oneRoot(), settings{})
-	w.start()
-	pr := w.propose("two", tf("app", plain("two")))
-	w.approved(pr)
-	merge := w.merged(pr, "merge")
-	claimed := w.proxy.at(after, attempt(w))
-	w.green(merge)
-	claimed.wait(w.ctx, t)
-	w.server.kill()
-	claimed.on <- drop
-	planned := w.tool.runs("plan")
-
-	w.takeOver()
-	w.start()
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	w.holds("app", "two")
-	if n := w.tool.runs("plan") - planned; n != 1 {
-		t.Errorf("%d fresh plans, want one", n)
-	}
-	if n := w.tool.runs("apply"); n != 1 {
-		t.Errorf("terraform applied %d times", n)
-	}
-}
-
 // descendants are the processes that a process started, and theirs.
 func descendants(t *testing.T, pid int) []int {
 	t.Helper()

@@ -128,7 +128,7 @@ func (w *world) expect(ctx context.Context, check, text string) app.ExerciseRepo
 	return report
 }
 
-func TestExerciseCanBeRepeatedOnGitHub(t *testing.T) {
+func TestExerciseOnGitHub(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, engine.GitHub)
 	report := w.expect(t.Context(), "ledger-protection", "must refuse")
@@ -138,8 +138,4 @@ func TestExerciseCanBeRepeatedOnGitHub(t *testing.T) {
 			t.Errorf("the responses contain %q: want %v", text, want)
 		}
 	}
-	w.approve = func(p *forgetest.Pull) { must(p.Merge("merge", w.alice)) }
-	w.expect(t.Context(), "review", "merged without an approval")
-	w.approve = w.review
-	w.expect(t.Context(), "ledger-protection", "must refuse")
 }

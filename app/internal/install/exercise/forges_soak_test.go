@@ -12,6 +12,16 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
+func TestExerciseCanBeRepeatedOnGitHub(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitHub)
+	w.expect(t.Context(), "ledger-protection", "must refuse")
+	w.approve = func(p *forgetest.Pull) { must(p.Merge("merge", w.alice)) }
+	w.expect(t.Context(), "review", "merged without an approval")
+	w.approve = w.review
+	w.expect(t.Context(), "ledger-protection", "must refuse")
+}
+
 func TestExerciseAfterAnInterruptOnGitLab(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, engine.GitLab)

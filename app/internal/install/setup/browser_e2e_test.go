@@ -12,12 +12,15 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/browsertest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 func TestSetupInABrowser(t *testing.T) {
 	t.Run("GitHub", manifestFlow)
-	t.Run("GitLab over HTTPS", tokenFlow)
+	if testenv.Soak {
+		t.Run("GitLab over HTTPS", tokenFlow)
+	}
 }
 
 func tokenFlow(t *testing.T) {
