@@ -160,3 +160,31 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	w.visit("alice", root, nil, ">in sync<")
 	w.holds("app", "service", "serves 10.0.0.0/16")
 }
+
+func TestAHotfixIsApprovedWithAReasonOnItsPage(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.edit("chant.workspace.json", `{ "name": "prod",`, `{"name": "dev", "branch": "main", "gate": "dev", "applyOnMerge": true, "components": ["scratch"]},
+		{"name": "prod", "after": "dev", "applyBy": "root", "minApprovals": 2, "components": ["net", "app"],`)
+	w.edit("chant.config.json", `"roots": {`, `"roots": {"scratch": {"dir": "roots/scratch"},`)
+	backend := fmt.Sprintf("terraform {\n  backend \"local\" { path = %q }\n}\n", w.StateFile("scratch"))
+	must(t)(w.Repo.Commit("main", map[string]string{
+		"roots/scratch/main.tf":  backend,
+		"scratch.component.json": `{"name": "scratch", "dependsOn": [], "deploy": [{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": "scratch"}]}]}`,
+	}, w.Alice))
+	defer w.serveSignedIn()()
+	pr := w.propose("wider", "app", "listens in", "serves")
+	must(t)(w.Repo.Commit("wider", map[string]string{"roots/scratch/new.tf": `resource "terraform_data" "new" {}`}, w.Bob))
+	w.idle()
+	w.green(forgetest.Must(pr.Merge("merge", w.Alice)))
+	w.idle()
+	link := w.firstMatch(w.notes(), reviewLink+`\*\* the hotfix`)
+	page := w.visit("alice", link, nil, "#1 in app: hotfix", "serves")
+	w.submit(page, "Approve this plan", url.Values{"reason": {" "}}, "needs a reason")
+	w.submit(page, "Approve this plan", url.Values{"reason": {"an outage"}}, "Your approval was recorded")
+	w.holds("app", "service", "listens in 10.0.0.0/16")
+	link = w.firstMatch(w.notes(), reviewLink+`\*\* the hotfix`)
+	w.visit("alice", link, nil, "You have approved this plan")
+	w.submit(w.visit("bob", link, nil), "Approve this plan", url.Values{"reason": {"an outage"}}, "Your approval was recorded")
+	w.holds("app", "service", "serves 10.0.0.0/16")
+}

@@ -15,7 +15,7 @@ const inCI = `, "execution": "ci"`
 
 // besideTheServer has other writers of the server's ledger.
 var besideTheServer = []scenario{
-	{"promote works beside the server", "only server soak", []string{byRoot}, nil, func(w *world) {
+	{"promote works beside the server", "only server", []string{byRoot}, nil, func(w *world) {
 		w.ship("prod", "a", "second")
 		p := w.propose("a", "third")
 		w.merge(p)

@@ -41,7 +41,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "third")
 		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
-	{"names that do not exist", "only server soak", `"approvers": ["FORGE:alice", "FORGE:alcie"]`, `"owners": [{"name": "db", "approvers": ["FORGE:@acme/dbs"]}],`, func(w *world) {
+	{"names that do not exist", "only server", `"approvers": ["FORGE:alice", "FORGE:alcie"]`, `"owners": [{"name": "db", "approvers": ["FORGE:@acme/dbs"]}],`, func(w *world) {
 		const noTeam = "Warning: the team `acme/dbs` does not exist"
 		p := w.propose("a", "second")
 		w.lacks(w.noted(p, "prod", "Warning: the account alcie does not exist"), "account alice")
