@@ -35,8 +35,8 @@ func (c rootCredentials) Adopt(ctx context.Context, repo engine.Repo, env string
 }
 
 // Expire implements stage.Credentials.
-func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() ([]string, error)) error {
-	settings, row := store.NewSettings(c.server.db), fmt.Sprintf("applied roots %s %s %s", repo.Key(), env, member)
+func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, projectName, applied string, existing func() ([]string, error)) error {
+	settings, row := store.NewSettings(c.server.db), fmt.Sprintf("applied roots %s %s %s", repo.Key(), env, projectName)
 	stored, err := settings.Get(ctx, row)
 	last, before, _ := strings.Cut(string(stored), " ")
 	if !errors.Is(err, store.ErrNotFound) && (err != nil || last >= applied) {

@@ -56,7 +56,7 @@ func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
 		return err
 	}
 	ctx = logs.With(ctx, slog.String(logs.Repository, site.Repo.FullName()), slog.String("env", left.Env))
-	if running, err := g.facts.RunningIDs(ctx, left.Repo, left.Env, left.Member); err != nil || len(running) > 0 {
+	if running, err := g.facts.RunningIDs(ctx, left.Repo, left.Env, left.Project); err != nil || len(running) > 0 {
 		return err
 	}
 	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // one of a run, when it is left

@@ -51,7 +51,7 @@ func (s *service) driftMetrics(ctx context.Context, repos []store.Repo) (all []m
 		}
 		for _, d := range checks {
 			seen[name] = true
-			all = append(all, metrics.Drift{Repository: name, Env: d.Env, Member: d.Member, Roots: len(d.Roots), Failed: d.Error != "", CheckedAt: d.CheckedAt})
+			all = append(all, metrics.Drift{Repository: name, Env: d.Env, Project: d.Project, Roots: len(d.Roots), Failed: d.Error != "", CheckedAt: d.CheckedAt})
 		}
 	}
 	return all, nil
@@ -69,7 +69,7 @@ func (s *service) unappliedMetrics(ctx context.Context, repos []store.Repo) (all
 	}
 	for _, u := range storage.OldestByReason(merges) {
 		if u.RepoKey != "" {
-			all = append(all, metrics.Unapplied{Repository: u.RepoKey, Env: u.Env, Member: u.Member, Reason: string(u.Reason), Age: time.Since(u.MergedAt)})
+			all = append(all, metrics.Unapplied{Repository: u.RepoKey, Env: u.Env, Project: u.Project, Reason: string(u.Reason), Age: time.Since(u.MergedAt)})
 		}
 	}
 	return all, err

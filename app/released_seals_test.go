@@ -95,10 +95,10 @@ func (l sealedLedger) resolutions() (all []gate.Record) {
 	return slices.DeleteFunc(all, func(r gate.Record) bool { return !r.IsResolution() })
 }
 
-func (l sealedLedger) confirms(member string, r gate.Record) bool {
+func (l sealedLedger) confirms(projectName string, r gate.Record) bool {
 	approvers := l.client.Approvers(project.Env{Name: r.Environment}, nil)
 	rule := project.ApprovalRule{Central: []project.CentralRule{{Name: "any"}}}
-	confirmed := forgetest.Must(repository.ReadConfirmed(l.t.Context(), approvers, rule, member, []gate.Record{r}))
+	confirmed := forgetest.Must(repository.ReadConfirmed(l.t.Context(), approvers, rule, projectName, []gate.Record{r}))
 	return confirmed(r)
 }
 

@@ -148,7 +148,7 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	w.visit("alice", "/changes", nil, "2 changes", `written by">bob<`, `approved by">alice<`, `good">applied</span> <strong class="lost">1 replaced`)
 	w.visit("alice", "/changes.csv", nil, ",terraform_data.service,update,pull request,1,", ",true,applied,")
 	w.Repo.SetPermission(w.Forge.User("reader"), "read")
-	for login, check := range map[string]commands.DriftCheck{"reader": {Env: "prod"}, "alice": {Env: "other"}, "bob": {Env: "prod", Member: "other"}} {
+	for login, check := range map[string]commands.DriftCheck{"reader": {Env: "prod"}, "alice": {Env: "other"}, "bob": {Env: "prod", Project: "other"}} {
 		if w.pressed(login, commands.Press{Drift: check}) {
 			t.Errorf("%s started a check of %+v", login, check)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-func TestAWorkspaceOfMembersHasNoRootProject(t *testing.T) {
+func TestAWorkspaceOfListedProjectsHasNoRootProject(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	ws := must(t)(w.Repo.ReadFile("main", "chant.workspace.json")).(string)
@@ -39,8 +39,8 @@ func TestAWorkspaceOfMembersHasNoRootProject(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply/estate", "pending", "not covered")
 
 	late := must(t)(w.Repo.Commit("y", map[string]string{"estate/roots/app/main.tf": "# gone\n"}, w.Bob)).(string)
-	for _, member := range []string{"estate", "other"} {
-		w.awaitStatus(late, "chant/plan/"+member, "failure", "")
+	for _, projectName := range []string{"estate", "other"} {
+		w.awaitStatus(late, "chant/plan/"+projectName, "failure", "")
 	}
 	for _, sha := range []string{pr.Head(), late, merge} {
 		for _, s := range w.Repo.Statuses(sha) {
@@ -206,7 +206,7 @@ func TestACommitThatDoesNotLoadIsRecordedSoAndHoldsNothingUp(t *testing.T) {
 	w.awaitStatus(tip, "chant/apply", "pending", "not covered")
 }
 
-func TestTheRootDeclaredAsAMemberIsRecordedOnce(t *testing.T) {
+func TestTheRootListedAsAProjectIsRecordedOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.edit("chant.workspace.json", `"schema": 1,`, `"schema": 1, "members":[{"name":"estate","dir":".","kind":"chant"}],`)

@@ -83,9 +83,9 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 		return err
 	}
 	in := applying.ApplyInput{
-		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
+		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: commit,
 		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.out().progress, Found: found, Comments: cijob.StageComments{},
-		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
+		Job: newest, OnlyProject: o.OnlyProject, IfDue: o.IfDue,
 	}
 	switch {
 	case newest && o.Head == "":

@@ -29,7 +29,7 @@ import (
 type ActOptions struct {
 	Op       string `arg:"" optional:"" help:"Op of the gate, such as pr-12 or green-1a2b3c4d5e6f."`
 	Gate     string `arg:"" optional:"" help:"Gate, such as pr-apply."`
-	Member   string `placeholder:"MEMBER" help:"Workspace member of the op. Default: taken from the op's name."`
+	Project  string `name:"member" placeholder:"MEMBER" help:"Workspace member of the op. Default: taken from the op's name."`
 	Approver string `placeholder:"WHO" help:"Your account, such as github:alice. Default: the job's actor, or else USER."`
 	Actor    string `placeholder:"WHO" help:"Alias of --approver, which takes precedence."`
 	URL      string `name:"url" placeholder:"URL" help:"Link to store in the ledger. Default: the job's pull request."`
@@ -84,10 +84,10 @@ func (proc process) person(j job) (string, error) {
 	return "", errors.New("cannot determine your account: pass --approver, such as github:alice, or set GITHUB_ACTOR")
 }
 
-// memberOf returns the workspace member that an op belongs to: the one that --member names, or else the one whose name
+// projectOfOp returns the workspace project that an op belongs to: the one that --member names, or else the one whose name
 // ends the op's.
-func memberOf(d *project.Declaration, op, flag string) (string, error) {
-	for _, m := range d.Members {
+func projectOfOp(d *project.Declaration, op, flag string) (string, error) {
+	for _, m := range d.ListedProjects {
 		if m.Kind != "chant" || m.Dir == "." {
 			continue
 		}
@@ -199,7 +199,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 			return err
 		}
 	}
-	in.Member, err = memberOf(in.Declaration, act.Op, o.Member)
+	in.Project, err = projectOfOp(in.Declaration, act.Op, o.Project)
 	if err != nil {
 		return err
 	}
@@ -220,7 +220,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	h.out().sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
 	if o.Sign.Set {
-		h.out().sayf("signed with %s", guards.VerifySignature(done.Line, in.Member))
+		h.out().sayf("signed with %s", guards.VerifySignature(done.Line, in.Project))
 	}
 	h.out().sayCount(ctx, in, done)
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {
@@ -249,7 +249,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 // sayCount prints how many approvals the gate now has, or that a server will not count this one.
 func (term printer) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
 	env := done.Line.Environment
-	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Member, env)
+	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Project, env)
 	role, roleErr := repository.ServerRole(ctx, in.Site, env)
 	served := role != custody.None && project.OfChange(done.Line.Op)
 	switch err := errors.Join(rulesErr, roleErr); {

@@ -62,11 +62,11 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 	unfinished := slices.Clone(report.Unfinished)
 	lastRules := map[string][]project.CentralRule{}
 	for _, a := range report.Applies {
-		place := auditPlace(a.Env, a.Member, "")
+		place := auditPlace(a.Env, a.Project, "")
 		rulesBefore := lastRules[place]
 		lastRules[place] = a.Central
 		unfinished = slices.DeleteFunc(unfinished, func(u auditing.Unfinished) bool {
-			earlier := u.Env == a.Env && u.Member == a.Member && u.Timestamp <= a.Timestamp
+			earlier := u.Env == a.Env && u.Project == a.Project && u.Timestamp <= a.Timestamp
 			if earlier {
 				term.printUnfinished(u)
 			}
@@ -90,7 +90,7 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 		if a.Correction > 0 {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
-		term.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
+		term.sayf("%s: %s at %s", auditPlace(a.Env, a.Project, a.Commit), what, a.Timestamp)
 		term.printChanged(a.Changed)
 		term.printApprovals(slices.Concat(a.Approvals, a.Waivers))
 		term.printCentral(a.Central, rulesBefore)
@@ -106,7 +106,7 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 		for _, r := range d.Roots {
 			roots = append(roots, r.Root+": "+string(r.Outcome))
 		}
-		term.sayf("%s: %s (%s) at %s", auditPlace(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
+		term.sayf("%s: %s (%s) at %s", auditPlace(d.Env, d.Project, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
 		term.printChanged(d.Changed)
 		term.printApprovals(slices.Concat(d.Approvals, d.Waivers))
 		if len(d.Ungated) > 0 {
@@ -122,7 +122,7 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 		if r.Replaced && r.Status != record.RepairDone {
 			status = "applied; its dependents: " + status
 		}
-		term.sayf("%s: %s asked at %s to %s: %s", auditPlace(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
+		term.sayf("%s: %s asked at %s to %s: %s", auditPlace(r.Env, r.Project, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
 		term.printChanged(r.Changed)
 		term.printApprovals(r.Approvals)
 	}
@@ -134,10 +134,10 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 		if f.Reason != "" {
 			reason = fmt.Sprintf(": %q", f.Reason)
 		}
-		term.sayf("%s: %s %s %s at %s%s", auditPlace(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
+		term.sayf("%s: %s %s %s at %s%s", auditPlace(f.Env, f.Project, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
 	for _, r := range report.Rewrites {
-		term.sayf("%s: the branch was rewritten and lost %s, at %s", auditPlace(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
+		term.sayf("%s: the branch was rewritten and lost %s, at %s", auditPlace(r.Env, r.Project, r.Commit), project.Short(r.Replaced), r.Timestamp)
 		for _, commit := range r.Untraced {
 			term.sayf("  %s was applied before; its approvals cannot be checked", project.Short(commit))
 		}
@@ -149,7 +149,7 @@ func (term printer) printAudit(report auditing.Report, all bool) {
 		}
 	}
 	for _, g := range report.Gaps {
-		term.sayf("gap: %s: %s (%s)", cmp.Or(auditPlace(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
+		term.sayf("gap: %s: %s (%s)", cmp.Or(auditPlace(g.Env, g.Project, g.Commit), "ledger"), g.Message, g.Code)
 	}
 	term.sayf("%s", auditSummary(report, hidden))
 }
@@ -168,8 +168,8 @@ func auditSummary(report auditing.Report, hidden int) string {
 	return summary
 }
 
-func auditPlace(env, member, commit string) string {
-	return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
+func auditPlace(env, projectName, commit string) string {
+	return strings.TrimSpace(strings.TrimPrefix(projectName+"/"+env, "/") + " " + project.Short(commit))
 }
 
 func (term printer) printUnfinished(u auditing.Unfinished) {
@@ -177,7 +177,7 @@ func (term printer) printUnfinished(u auditing.Unfinished) {
 	for _, r := range u.Changed {
 		roots = append(roots, r.Root+": "+string(r.Outcome))
 	}
-	term.sayf("%s: unfinished %s (%s) at %s", auditPlace(u.Env, u.Member, u.Commit), cmp.Or(u.Cause, "apply"), strings.Join(roots, ", "), u.Timestamp)
+	term.sayf("%s: unfinished %s (%s) at %s", auditPlace(u.Env, u.Project, u.Commit), cmp.Or(u.Cause, "apply"), strings.Join(roots, ", "), u.Timestamp)
 	term.printChanged(u.Changed)
 	term.printApprovals(slices.Concat(u.Approvals, u.Waivers))
 }

@@ -116,10 +116,10 @@ func (w workingTree) projectAt(dir string) (project.Project, error) {
 	if err != nil {
 		return project.Project{}, err
 	}
-	member, _ := w.Declaration.MemberOf(filepath.ToSlash(rel))
+	proj, _ := w.Declaration.ProjectOf(filepath.ToSlash(rel))
 	var dirs []string
 	for _, p := range w.Projects {
-		if p.Member == member.Name {
+		if p.ProjectName == proj.Name {
 			return p, nil
 		}
 		dirs = append(dirs, p.Dir)

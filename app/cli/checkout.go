@@ -235,11 +235,11 @@ func (c *checkout) trustedBranch(ctx context.Context) string {
 	return ""
 }
 
-// member returns the workspace member that the working directory is in, and refuses a --member that names another.
-func (c *checkout) member(d *project.Declaration, flag string) (string, error) {
+// projectName returns the workspace project that the working directory is in, and refuses a --member that names another.
+func (c *checkout) projectName(d *project.Declaration, flag string) (string, error) {
 	owner := ""
 	if d != nil {
-		if m, ok := d.MemberOf(c.rel); ok && m.Kind == "chant" && m.Dir != "." {
+		if m, ok := d.ProjectOf(c.rel); ok && m.Kind == "chant" && m.Dir != "." {
 			owner = m.Name
 		}
 	}

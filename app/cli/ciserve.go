@@ -103,7 +103,7 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*cijob.Poller, err
 	if err := h.checkServed(ctx, c, o, where); err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(h.process().path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
+	dir := filepath.Join(h.process().path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.projectName+"."+where.env, ".")))
 	st := h.newStage()
 	st.DefaultEnv, st.Dir = where.env, filepath.Join(c.state, "runs")
 	p := &cijob.Poller{
@@ -127,7 +127,7 @@ func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) 
 	if err != nil || !o.RerunFailed || o.Env != "" || where.env != defaultEnv {
 		return where, err
 	}
-	switch envs := cijob.PolledEnvs(h.process().path(o.StateDir), where.member); len(envs) {
+	switch envs := cijob.PolledEnvs(h.process().path(o.StateDir), where.projectName); len(envs) {
 	case 0:
 		return where, nil
 	case 1:
@@ -149,7 +149,7 @@ func (h *Host) checkServed(ctx context.Context, c *checkout, o CIServeOptions, w
 		return err
 	}
 	places := b.Places(where.branch, where.env)
-	i := slices.IndexFunc(places, func(p repository.StatusPlace) bool { return p.Env.Name == where.env && p.Member == where.member })
+	i := slices.IndexFunc(places, func(p repository.StatusPlace) bool { return p.Env.Name == where.env && p.Project == where.projectName })
 	switch {
 	case i < 0:
 		return Misuse("%s has no project here with env %s on branch %s; in a workspace, run this in each member's directory", b.File, where.env, where.branch)

@@ -18,7 +18,7 @@ type CommentOptions struct {
 	Env           string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
 	Branch        string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
 	Gate          string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
-	Member        string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Project       string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge         string `placeholder:"FORGE" help:"Forge to read from: github, gitlab or forgejo. Default: that of the job."`
 	RequireReview bool   `help:"Count only approvers who reviewed the pull request and did not write it."`
 }
@@ -42,7 +42,7 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 	if err != nil {
 		return err
 	}
-	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Branch: o.Branch, Member: o.Member}, "HEAD")
+	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Branch: o.Branch, Project: o.Project}, "HEAD")
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (h *Host) reconciler(job hosting.Job) *reconciling.Reconciler {
 }
 
 func (term printer) reconcilerJob(where target, gateName string, requireReview bool) hosting.Job {
-	return hosting.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: term.progress}
+	return hosting.Job{Branch: where.branch, Env: where.env, Project: where.projectName, Gate: gateName, RequireReview: requireReview, Progress: term.progress}
 }
 
 func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Change, error) {

@@ -101,7 +101,7 @@ func TestScheduledApplyRunsOncePerApproval(t *testing.T) {
 	skipped()
 }
 
-func TestMembersRecordSeparately(t *testing.T) {
+func TestProjectsRecordSeparately(t *testing.T) {
 	t.Parallel()
 	w := newHosted(t, "github", "", map[string]string{
 		"chant.workspace.json":  `{"name": "w", "schema": 1, "members": [{"name": "net", "dir": "net", "kind": "chant"}]}`,

@@ -25,10 +25,10 @@ import (
 
 // DeployOptions are the options of the commands that deploy components without a pull request.
 type DeployOptions struct {
-	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
-	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Forge  string `placeholder:"FORGE" help:"Forge to read the authors and the approvers' permissions from: github, gitlab or forgejo."`
-	JSON   bool   `name:"json" help:"Print the result as one line of JSON."`
+	Env     string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
+	Project string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Forge   string `placeholder:"FORGE" help:"Forge to read the authors and the approvers' permissions from: github, gitlab or forgejo."`
+	JSON    bool   `name:"json" help:"Print the result as one line of JSON."`
 
 	FollowOptions
 
@@ -75,7 +75,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	what.Repo, what.Env, what.Commit = c.name(), t.env, commit
 	f := h.follow(ctx, o.FollowOptions, what)
 	in := deploying.DeployInput{
-		Site: c.site, Commit: commit, Member: t.member, Env: t.env, Binds: binds, Dir: dir, Progress: h.out().progress, Follow: f.deployed,
+		Site: c.site, Commit: commit, Project: t.projectName, Env: t.env, Binds: binds, Dir: dir, Progress: h.out().progress, Follow: f.deployed,
 	}
 	if what.Stage == runStage {
 		in.Op = what.Op
@@ -107,7 +107,7 @@ func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, c
 	if err != nil {
 		return t, err
 	}
-	t.member, err = c.member(t.declaration, o.Member)
+	t.projectName, err = c.projectName(t.declaration, o.Project)
 	if err != nil {
 		return t, err
 	}

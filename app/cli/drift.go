@@ -19,11 +19,11 @@ import (
 
 // DriftOptions are those of `chant drift`.
 type DriftOptions struct {
-	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared."`
-	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Apply  bool   `help:"Correct the drift. The correction waits for an approval of its plan; approve it and run this again."`
-	Forge  string `placeholder:"FORGE" help:"Forge to check approvers with and to read approve comments from: github, gitlab or forgejo."`
-	JSON   bool   `name:"json" help:"Print the result as JSON."`
+	Env     string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared."`
+	Project string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Apply   bool   `help:"Correct the drift. The correction waits for an approval of its plan; approve it and run this again."`
+	Forge   string `placeholder:"FORGE" help:"Forge to check approvers with and to read approve comments from: github, gitlab or forgejo."`
+	JSON    bool   `name:"json" help:"Print the result as JSON."`
 
 	Run RunOptions `embed:""`
 }
@@ -31,7 +31,7 @@ type DriftOptions struct {
 // driftResult is the JSON output of chant drift.
 type driftResult struct {
 	Env       string              `json:"env"`
-	Member    string              `json:"member,omitempty"`
+	Project   string              `json:"member,omitempty"`
 	Commit    string              `json:"commit"`
 	Drifted   bool                `json:"drifted"`
 	Members   []drift.Member      `json:"members"`
@@ -50,7 +50,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 	if err != nil {
 		return err
 	}
-	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Member: o.Member}, head)
+	where, err := h.target(ctx, c, CommonOptions{Env: o.Env, Project: o.Project}, head)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		return err
 	}
 	out := driftResult{
-		Env: where.env, Member: where.member, Commit: result.Commit, Drifted: len(result.Components()) > 0,
+		Env: where.env, Project: where.projectName, Commit: result.Commit, Drifted: len(result.Components()) > 0,
 		Members: append([]drift.Member{}, result.Members...), ChangeSet: result.Report.ChangeSet,
 	}
 	if !o.JSON {
@@ -111,7 +111,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 	}
 	defer remove()
 	result, err := drift.Check(ctx, st, drift.Input{
-		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Dir: dir, Progress: h.out().progress,
+		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Dir: dir, Progress: h.out().progress,
 	})
 	if errors.Is(err, drift.ErrNotApplied) {
 		return result, fmt.Errorf("%s: %w, so there is nothing to compare with; merge a change, or run chant components promote --release", where.env, err)
@@ -124,7 +124,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 
 func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where target, result drift.Result) (*applying.Apply, error) {
 	in := applying.ApplyInput{
-		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
+		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: result.Commit,
 		Correct: result.Components(), Comments: cijob.StageComments{}, Progress: h.out().progress, Journal: &following{host: h},
 	}
 	a, err := h.applyUntilSettled(ctx, c, st, in)

@@ -28,7 +28,7 @@ func DueApplies(ctx context.Context, h *Host) error {
 		}
 		inProject := *h
 		inProject.Dir, inProject.Stdout = below(top, p.Dir), h.Stderr
-		o := CommentOptions{Green: true, Forge: p.Forge, Env: p.Env, Branch: p.Branch, Gate: p.Gate, Member: p.Member, RequireReview: p.RequireReview}
+		o := CommentOptions{Green: true, Forge: p.Forge, Env: p.Env, Branch: p.Branch, Gate: p.Gate, Project: p.Project, RequireReview: p.RequireReview}
 		failed := inProject.readComments(ctx, o, func(*checkout, target, record.Mark) error {
 			h.out().sayf("%s", p.File)
 			due = append(due, url.PathEscape(p.File))

@@ -71,7 +71,7 @@ func (proc process) findEnv(ctx context.Context, c *checkout, st *stage.Stage, n
 	}
 	st.DefaultEnv = cmp.Or(proc.env("CHANT_ENV"), defaultEnv)
 	prefixes := []string{""}
-	for _, m := range d.Members {
+	for _, m := range d.ListedProjects {
 		prefixes = append(prefixes, project.LedgerPrefix(m.Name))
 	}
 	for _, prefix := range prefixes {

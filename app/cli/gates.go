@@ -30,7 +30,7 @@ type waitingGate struct {
 	Op          string        `json:"op"`
 	Gate        string        `json:"gate"`
 	Env         string        `json:"env,omitempty"`
-	Member      string        `json:"member,omitempty"`
+	Project     string        `json:"member,omitempty"`
 	Digest      digest.Digest `json:"digest"`
 	Since       string        `json:"since"`
 	ExpiresAt   string        `json:"expiresAt"`
@@ -104,8 +104,8 @@ func inEnv(env string) string {
 	return " in " + env
 }
 
-// waitingUnder collects the gates of one project and of the members below it.
-func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *waitingGates) error {
+// waitingUnder collects the gates of one project and of those below it.
+func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, projectName string, all *waitingGates) error {
 	files, err := snap.List(prefix + "_gates")
 	if err != nil {
 		return err
@@ -126,25 +126,25 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 		}
 		for _, g := range gates {
 			r := g.Pending
-			if overtaken(snap, prefix, member, r) {
+			if overtaken(snap, prefix, projectName, r) {
 				continue
 			}
 			plan, stored := guards.AskedOnLedger(snap, prefix, r.Environment, g.Line)
 			offer := note.NewOffer(h.process().approveLineOf(g.Line), plan)
 			all.Gates = append(all.Gates, waitingGate{
-				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
+				Op: r.Op, Gate: r.Gate, Env: r.Environment, Project: projectName, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
 				Approve: offer.Command(), Missing: g.Unmet, Includes: offer.Contents(), NotStored: !stored,
 			})
 		}
 	}
-	members, err := snap.List(prefix + "_members")
+	projectNames, err := snap.List(prefix + "_members")
 	if err != nil {
 		return err
 	}
-	for _, dir := range members {
+	for _, dir := range projectNames {
 		if name, isDir := strings.CutSuffix(dir, "/"); isDir {
-			if err := h.waitingUnder(snap, prefix+"_members/"+dir, strings.TrimPrefix(member+"/"+name, "/"), all); err != nil {
+			if err := h.waitingUnder(snap, prefix+"_members/"+dir, strings.TrimPrefix(projectName+"/"+name, "/"), all); err != nil {
 				return err
 			}
 		}
@@ -154,7 +154,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 
 // overtaken reports whether an apply or a drift correction has finished since a green commit's gate
 // began to wait. With an unreadable record the gate stays listed.
-func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool {
+func overtaken(snap *ledger.Snapshot, prefix, projectName string, r gate.Record) bool {
 	if _, _, ofPull := project.PullOf(r.Op); ofPull || !project.OfChange(r.Op) {
 		return false
 	}
@@ -163,14 +163,14 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 		return err == nil && open == nil
 	}
 	env, err := repository.ReadEnv(snap, prefix, r.Environment)
-	if err == nil && passedByRoot(snap, prefix, member, env.Holds, r) {
+	if err == nil && passedByRoot(snap, prefix, projectName, env.Holds, r) {
 		return true
 	}
 	applied := env.Applied
 	if applied == nil {
 		return false
 	}
-	if r.Op != project.OpGreen(applied.Commit, member) {
+	if r.Op != project.OpGreen(applied.Commit, projectName) {
 		return applied.Timestamp > r.Timestamp
 	}
 	corrections, err := repository.ReadCorrections(snap, prefix, r.Environment, applied.Commit)
@@ -179,7 +179,7 @@ func overtaken(snap *ledger.Snapshot, prefix, member string, r gate.Record) bool
 
 // passedByRoot reports whether a waiting gate is out of date in an environment that applies by root: a later apply has
 // run under another commit, or has applied the gate's root.
-func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Holds, r gate.Record) bool {
+func passedByRoot(snap *ledger.Snapshot, prefix, projectName string, holds record.Holds, r gate.Record) bool {
 	if holds.Commit == "" || project.DriftOf(r.Gate) > 0 {
 		return false
 	}
@@ -188,7 +188,7 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 		return false
 	}
 	last, base := parts[len(parts)-1], project.BaseGate(r.Gate)
-	if r.Op != project.OpGreen(holds.Commit, member) {
+	if r.Op != project.OpGreen(holds.Commit, projectName) {
 		return last.Timestamp > r.Timestamp
 	}
 	return slices.ContainsFunc(parts, func(p record.Apply) bool {

@@ -28,7 +28,7 @@ func (w *generatedFiles) runGenerator(ctx context.Context, g project.GeneratedFi
 		return "", err
 	}
 	defer os.RemoveAll(top)
-	file, dir, untouched := below(top, g.Path), below(top, g.Member.Dir), time.Unix(1, 0)
+	file, dir, untouched := below(top, g.Path), below(top, g.Project.Dir), time.Unix(1, 0)
 	if err := errors.Join(copyWorkspace(w.dir, top), os.Chtimes(file, untouched, untouched)); err != nil {
 		return "", err
 	}

@@ -192,23 +192,23 @@ func TestAPlaceholderIsNobody(t *testing.T) {
 	}
 }
 
-func TestAnOpBelongsToTheMemberItEndsIn(t *testing.T) {
+func TestAnOpBelongsToTheProjectItEndsIn(t *testing.T) {
 	t.Parallel()
-	d := &project.Declaration{File: "chant.workspace.json", Members: []project.WorkspaceMember{
+	d := &project.Declaration{File: "chant.workspace.json", ListedProjects: []project.WorkspaceProject{
 		{Name: "dns", Dir: "dns", Kind: "chant"}, {Name: "docs", Dir: "docs", Kind: "other"}, {Name: "root", Dir: ".", Kind: "chant"},
 	}}
 	for op, want := range map[string]string{
 		"pr-4": "", "pr-4-dns": "dns", "green-1a2b3c4d5e6f": "", "green-1a2b3c4d5e6f-dns": "dns",
 		"pr-4-docs": "", "pr-4-root": "", "release-dns": "", "fan-out": "",
 	} {
-		if got, err := memberOf(d, op, ""); err != nil || got != want {
+		if got, err := projectOfOp(d, op, ""); err != nil || got != want {
 			t.Errorf("%s: %q %v, want %q", op, got, err, want)
 		}
 	}
-	if got, err := memberOf(d, "release", "dns"); err != nil || got != "dns" {
+	if got, err := projectOfOp(d, "release", "dns"); err != nil || got != "dns" {
 		t.Errorf("named: %q %v", got, err)
 	}
-	if _, err := memberOf(d, "release", "docs"); CodeOf(err) != Misused {
+	if _, err := projectOfOp(d, "release", "docs"); CodeOf(err) != Misused {
 		t.Errorf("a member of another kind: %v", err)
 	}
 }

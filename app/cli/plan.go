@@ -59,7 +59,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	defer remove()
 	plans, trust, err := planning.PlanPull(ctx, st, planning.PullInput{
 		Site: c.site, Head: head, BaseTip: baseTip, BaseBranch: where.branch, Number: o.PR,
-		Env: where.env, Member: where.member, RootOnly: where.member == "", Gate: o.Gate,
+		Env: where.env, Project: where.projectName, RootOnly: where.projectName == "", Gate: o.Gate,
 		Dir: dir, Progress: h.out().progress,
 	})
 	if err != nil {

@@ -20,13 +20,13 @@ func (h *Host) poster(where target, served, notIsolated bool) *reconciling.Recon
 // place returns the StatusPlace that names the commit statuses of an environment in the target's project.
 func (t target) place(env project.Env) repository.StatusPlace {
 	shared := t.declaration != nil && project.SharedBranch(t.declaration.EnvsOf(t.branch, t.env))
-	return repository.StatusPlace{Env: env, Member: t.member, WithEnv: shared}
+	return repository.StatusPlace{Env: env, Project: t.projectName, WithEnv: shared}
 }
 
 // storedPlan is a job's plan as a server would store it.
 func (h *Host) storedPlan(p plannedPull) hosting.Plan {
 	plan := hosting.Plan{
-		Env: p.plan.Policy.Env.Name, Member: p.plan.Member, Head: p.plan.Report.Head, BaseTip: p.baseTip,
+		Env: p.plan.Policy.Env.Name, Project: p.plan.Project, Head: p.plan.Report.Head, BaseTip: p.baseTip,
 		Report: p.plan.Report, PlannedAt: h.Now(), TrustChanged: p.trust.Changed,
 	}
 	if set := p.plan.Set; set != nil {

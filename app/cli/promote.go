@@ -26,7 +26,7 @@ type PromoteOptions struct {
 	Gate     string `placeholder:"GATE" help:"Require one approval of the whole release at this gate, in addition to component gates."`
 	WaveGate string `placeholder:"GATE" help:"Require approval of the whole plan at GATE-wave-1. A later wave N waits at GATE-wave-N if that approval does not cover it."`
 	Wave     int    `placeholder:"N" help:"Deploy only this wave, counting from 1, after the earlier waves. Needs --wave-gate and --resume."`
-	Member   string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Project  string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge    string `placeholder:"FORGE" help:"Forge to read the approvers' permissions and the checks from: github, gitlab or forgejo."`
 	DryRun   bool   `help:"Plan and print the release without deploying it."`
 	Output   string `placeholder:"DIR" default:".chant/release" help:"Report directory for the release's plans. Default: .chant/release."`
@@ -95,11 +95,11 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 			return err
 		}
 	}
-	where, err := h.target(ctx, c, CommonOptions{Env: o.To, Member: o.Member}, in.Head)
+	where, err := h.target(ctx, c, CommonOptions{Env: o.To, Project: o.Project}, in.Head)
 	if err != nil {
 		return err
 	}
-	in.Branch, in.Env, in.Member = where.branch, where.env, where.member
+	in.Branch, in.Env, in.Project = where.branch, where.env, where.projectName
 	st, _, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err

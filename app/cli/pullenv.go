@@ -25,7 +25,7 @@ type PullEnvOptions struct {
 	Head        string `placeholder:"REF" help:"Head of the pull request. Default: HEAD, or its second parent if the job checked out the forge's merge commit."`
 	Destroy     bool   `help:"Destroy the environment, using the commits that created it. Closing the pull request does not do this; run it from a job."`
 	Credentials string `env:"CHANT_PR_ENV_CREDENTIALS" placeholder:"FILE" help:"File of KEY=VALUE credentials for the environment. Its code gets no other variables."`
-	Member      string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Project     string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	Forge       string `placeholder:"FORGE" help:"Check with this forge that the pull request is open and not from a fork: github, gitlab or forgejo."`
 	JSON        bool   `name:"json" help:"Print the result as one line of JSON."`
 
@@ -83,7 +83,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		}
 		rev = in.Head
 	}
-	in.Member, err = c.memberAt(ctx, rev, o.Member)
+	in.Project, err = c.projectNameAt(ctx, rev, o.Project)
 	if err != nil {
 		return err
 	}
@@ -134,9 +134,8 @@ func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error
 	return nil
 }
 
-// memberAt is the workspace member the working directory is in, as a commit declares
-// members.
-func (c *checkout) memberAt(ctx context.Context, rev, flag string) (string, error) {
+// projectNameAt returns the workspace project that the working directory is in, by a commit's declaration.
+func (c *checkout) projectNameAt(ctx context.Context, rev, flag string) (string, error) {
 	commit, err := c.resolve(ctx, rev)
 	if err != nil {
 		return "", err
@@ -145,7 +144,7 @@ func (c *checkout) memberAt(ctx context.Context, rev, flag string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	return c.member(d, flag)
+	return c.projectName(d, flag)
 }
 
 // ownCredentials reads the credentials of an environment from a file; without one

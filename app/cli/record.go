@@ -56,7 +56,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	written, err := recording.Record(ctx, st, recording.RecordInput{
 		Site: c.site, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
 		Env: where.env, Gate: o.Gate, Since: since, Comments: cijob.StageComments{}, Progress: h.out().progress,
-		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
+		RequireReview: o.RequireReview, Project: where.projectName, OnlyProject: o.OnlyProject, LastTry: o.lastTry,
 	})
 	if c.site.Forge == nil && len(written) > 0 {
 		h.out().warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")
@@ -83,8 +83,8 @@ func (term printer) printRecords(asJSON bool, written []record.Merge) error {
 			by = fmt.Sprintf("#%d", *m.PR)
 		}
 		project := ""
-		if m.Member != "" {
-			project = " in " + m.Member
+		if m.Project != "" {
+			project = " in " + m.Project
 		}
 		term.sayf("recorded %s in %s%s: %s, merged by %s, %s", m.Commit, m.Env, project, m.Status, by, m.Approval.Status)
 	}

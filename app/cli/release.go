@@ -21,24 +21,24 @@ type ReleaseOptions struct {
 	GitSHA    string `name:"git-sha" placeholder:"REF" help:"Commit the artifact was built from. Default: HEAD."`
 	RunID     string `name:"run-id" placeholder:"ID" help:"ID of the deploying run. Default: the CI job's, or else a new one."`
 	Actor     string `placeholder:"WHO" help:"Account that deployed it, such as github:alice. Default: the job's actor, or else USER."`
-	Member    string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Project   string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
 	JSON      bool   `name:"json" help:"Print the record as JSON."`
 }
 
 // Release appends to the ledger that an artifact of a component was deployed.
 func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
-	c, t, err := h.openReleases(ctx, o.Env, o.Member)
+	c, t, err := h.openReleases(ctx, o.Env, o.Project)
 	if err != nil {
 		return err
 	}
-	if err := c.declares(ctx, t.member, o.Component); err != nil {
+	if err := c.declares(ctx, t.projectName, o.Component); err != nil {
 		return err
 	}
 	r, err := h.releaseOf(ctx, c, o)
 	if err != nil {
 		return err
 	}
-	if err := recording.AddRelease(ctx, h.newStage(), c.site, t.member, &r); err != nil {
+	if err := recording.AddRelease(ctx, h.newStage(), c.site, t.projectName, &r); err != nil {
 		return err
 	}
 	if o.JSON {
@@ -49,7 +49,7 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 }
 
 // openReleases opens the checkout; the env, where envs are declared, is one of them.
-func (h *Host) openReleases(ctx context.Context, env, member string) (*checkout, target, error) {
+func (h *Host) openReleases(ctx context.Context, env, projectName string) (*checkout, target, error) {
 	c, err := h.open(ctx, "")
 	if err != nil {
 		return nil, target{}, err
@@ -58,13 +58,13 @@ func (h *Host) openReleases(ctx context.Context, env, member string) (*checkout,
 	if err != nil {
 		return nil, target{}, err
 	}
-	t, err := h.deployTarget(ctx, c, DeployOptions{Env: env, Member: member}, head)
+	t, err := h.deployTarget(ctx, c, DeployOptions{Env: env, Project: projectName}, head)
 	return c, t, err
 }
 
 // declares refuses a component that the commit checked out does not declare: a misspelt
 // name would be a release that nobody finds.
-func (c *checkout) declares(ctx context.Context, member, component string) error {
+func (c *checkout) declares(ctx context.Context, projectName, component string) error {
 	head, err := c.resolve(ctx, "HEAD")
 	if err != nil {
 		return err
@@ -80,7 +80,7 @@ func (c *checkout) declares(ctx context.Context, member, component string) error
 	}
 	for _, p := range files.Workspace.Projects {
 		for _, declared := range p.Components {
-			if p.Member == member && declared.Name == component {
+			if p.ProjectName == projectName && declared.Name == component {
 				return nil
 			}
 		}
@@ -128,18 +128,18 @@ func (h *Host) runOrigin(j job) record.ReleaseOrigin {
 
 // ReleaseStatusOptions are those of `chant components status`.
 type ReleaseStatusOptions struct {
-	Env    string `arg:"" help:"Environment to list."`
-	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	JSON   bool   `name:"json" help:"Print the latest records as JSON."`
+	Env     string `arg:"" help:"Environment to list."`
+	Project string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	JSON    bool   `name:"json" help:"Print the latest records as JSON."`
 }
 
 // ReleaseStatus lists what of each component was deployed last.
 func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
-	c, t, err := h.openReleases(ctx, o.Env, o.Member)
+	c, t, err := h.openReleases(ctx, o.Env, o.Project)
 	if err != nil {
 		return err
 	}
-	records, skipped, err := recording.Releases(ctx, c.site, t.member, o.Env)
+	records, skipped, err := recording.Releases(ctx, c.site, t.projectName, o.Env)
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in appl
 		}
 		h.out().progress(strings.TrimSpace(fmt.Sprintf("%s: %s; see #%d\n%s", result.Describe(strconv.Quote), result.Status, result.PR, result.Problem)))
 		codes = append(codes, map[record.RepairStatus]int{record.RepairFailed: Failed, record.RepairWaiting: Refused}[result.Status])
-		if err := r.PublishRepair(ctx, c.site, in.Member, c.job.url, *result); err != nil {
+		if err := r.PublishRepair(ctx, c.site, in.Project, c.job.url, *result); err != nil {
 			h.out().warnf("the result was not posted: %v", err)
 		}
 	}

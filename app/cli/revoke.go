@@ -31,18 +31,18 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	if err != nil {
 		return err
 	}
-	d, member, err := c.memberToRevoke(ctx, act.Op, o.Member)
+	d, projectName, err := c.projectToRevoke(ctx, act.Op, o.Project)
 	if err != nil {
 		return err
 	}
 	// Drop the job's default URL, so that this is not taken for a repeat of an earlier revocation at that URL.
 	act.URL = o.URL
-	ops, err := approving.OpsToRevoke(ctx, c.site, d, member, act)
+	ops, err := approving.OpsToRevoke(ctx, c.site, d, projectName, act)
 	if err != nil {
 		return refusedIsFailed(err)
 	}
 	for _, act.Op = range ops {
-		written, err := approving.Revoke(ctx, h.newStage(), c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(member)})
+		written, err := approving.Revoke(ctx, h.newStage(), c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(projectName)})
 		if err != nil {
 			return err
 		}
@@ -52,15 +52,15 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	return nil
 }
 
-// memberToRevoke falls back to the op's name, so that an invalid declaration cannot block a revocation.
-func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (*project.Declaration, string, error) {
+// projectToRevoke falls back to the op's name, so that an invalid declaration cannot block a revocation.
+func (c *checkout) projectToRevoke(ctx context.Context, op, flag string) (*project.Declaration, string, error) {
 	d, err := c.atBase(ctx)
 	switch {
 	case err == nil:
-		member, err := memberOf(d, op, flag)
-		return d, member, err
+		projectName, err := projectOfOp(d, op, flag)
+		return d, projectName, err
 	case repository.ForUser(err) == nil:
 		return nil, "", err
 	}
-	return &project.Declaration{}, cmp.Or(flag, project.MemberOfOp(op)), nil
+	return &project.Declaration{}, cmp.Or(flag, project.ProjectOfOp(op)), nil
 }

@@ -102,12 +102,12 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 		return err
 	}
 	defer release()
-	member, err := c.member(checkout.Workspace.Declaration, "")
+	projectName, err := c.projectName(checkout.Workspace.Declaration, "")
 	if err != nil {
 		return err
 	}
 	l.in.Checkout, l.in.Envs = checkout, checkout.Workspace.Declaration.Envs(defaultEnv)
-	l.in.Project, err = repository.FindProject(checkout.Workspace, member)
+	l.in.Project, err = repository.FindProject(checkout.Workspace, projectName)
 	if err != nil {
 		return err
 	}

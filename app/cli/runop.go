@@ -77,8 +77,8 @@ func (h *Host) runOp(ctx context.Context, name string, o RunOfOptions) error {
 
 func (h *Host) opHost(d *deployment, progress func(string)) deploying.OpHost {
 	return deploying.OpHost{
-		PlanStacks: func(ctx context.Context, st *stage.Stage, declared *project.Declaration, member, env string) (*planning.PlanSet, error) {
-			return planStacks(ctx, st, d.checkout, d.commit, target{env: env, member: member, declaration: declared}, progress)
+		PlanStacks: func(ctx context.Context, st *stage.Stage, declared *project.Declaration, projectName, env string) (*planning.PlanSet, error) {
+			return planStacks(ctx, st, d.checkout, d.commit, target{env: env, projectName: projectName, declaration: declared}, progress)
 		},
 		ReadFile: func(name string) ([]byte, error) {
 			return h.input(filepath.Join(d.checkout.top, filepath.FromSlash(name)))

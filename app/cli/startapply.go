@@ -38,7 +38,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	}
 	var workflow pipeline.Applying
 	if i := slices.IndexFunc(all, func(p pipeline.Applying) bool {
-		return p.Forge == string(engine.Forgejo) && p.Env == where.env && p.Member == where.member
+		return p.Forge == string(engine.Forgejo) && p.Env == where.env && p.Project == where.projectName
 	}); i >= 0 {
 		workflow = all[i]
 	}
@@ -61,7 +61,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 		text = strings.Replace(text, "chant apply", "chant apply "+where.env+" ROOT", 1)
 	}
 	// Posting the comment starts this job again. The marker keeps that job from posting it a second time.
-	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.News)
+	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.projectName), mark.Commit, mark.News)
 	return true, publish.Postponed(ctx, c.site, number, marker, text)
 }
 
@@ -75,7 +75,7 @@ func (h *Host) applyActive(ctx context.Context, c *checkout, where target, file 
 			return last.Running, err
 		}
 	}
-	held, err := c.site.Leases.Read(ctx, project.LeaseKey(where.env, where.member))
+	held, err := c.site.Leases.Read(ctx, project.LeaseKey(where.env, where.projectName))
 	if err != nil || held == nil {
 		return false, err
 	}

@@ -12,13 +12,13 @@ import (
 
 // CommonOptions are those of every stage.
 type CommonOptions struct {
-	Env    string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
-	Branch string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
-	Gate   string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
-	Member string `placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
-	Forge  string `placeholder:"FORGE" help:"Forge to read from and to post the note and statuses to: github, gitlab or forgejo. Its address and token come from environment variables."`
-	Output string `placeholder:"DIR" default:".chant/pr" help:"Directory of the report files. Default: .chant/pr."`
-	JSON   bool   `name:"json" help:"Print the report as JSON."`
+	Env     string `env:"CHANT_ENV" placeholder:"ENV" help:"Environment. Default: the only one declared, else local."`
+	Branch  string `placeholder:"BRANCH" help:"Target branch. Default: the one the environment is declared for."`
+	Gate    string `placeholder:"GATE" help:"Use this gate instead of the declared one."`
+	Project string `name:"member" placeholder:"MEMBER" help:"Workspace member; it must be the one the working directory is in."`
+	Forge   string `placeholder:"FORGE" help:"Forge to read from and to post the note and statuses to: github, gitlab or forgejo. Its address and token come from environment variables."`
+	Output  string `placeholder:"DIR" default:".chant/pr" help:"Directory of the report files. Default: .chant/pr."`
+	JSON    bool   `name:"json" help:"Print the report as JSON."`
 
 	Run RunOptions `embed:""`
 }
@@ -28,8 +28,8 @@ const defaultEnv = "local"
 
 // target is what a stage works on.
 type target struct {
-	env, branch, member string
-	declaration         *project.Declaration // nil when none could be read
+	env, branch, projectName string
+	declaration              *project.Declaration // nil when none could be read
 }
 
 // target finds env, branch and member from the options and the declaration at a
@@ -44,7 +44,7 @@ func (h *Host) target(ctx context.Context, c *checkout, o CommonOptions, commit 
 	case !errors.As(err, &problems) && !errors.Is(err, project.ErrNoDeclaration):
 		return t, err
 	}
-	t.member, err = c.member(t.declaration, o.Member)
+	t.projectName, err = c.projectName(t.declaration, o.Project)
 	if err != nil {
 		return t, err
 	}

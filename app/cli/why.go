@@ -30,7 +30,7 @@ func Why(ctx context.Context, h *Host, o WhyOptions) error {
 	if err != nil {
 		return err
 	}
-	history, err := auditing.Changes(ctx, c.site, current, auditing.Filter{Env: o.Env, Root: o.Root, Address: o.Address, EveryMember: true})
+	history, err := auditing.Changes(ctx, c.site, current, auditing.Filter{Env: o.Env, Root: o.Root, Address: o.Address, EveryProject: true})
 	if err != nil {
 		return &ExitError{Code: Failed, Err: err}
 	}
@@ -45,7 +45,7 @@ func Why(ctx context.Context, h *Host, o WhyOptions) error {
 	if err != nil || len(history.Changes) > 0 {
 		return err
 	}
-	all, err := auditing.Changes(ctx, c.site, current, auditing.Filter{EveryMember: true})
+	all, err := auditing.Changes(ctx, c.site, current, auditing.Filter{EveryProject: true})
 	return &ExitError{Code: Failed, Err: cmp.Or(err, noChanges(o.Address, all.Changes))}
 }
 
@@ -69,7 +69,7 @@ func (term printer) printHistory(all []auditing.Change) {
 		if len(c.Attributes) > 0 {
 			what += " (" + strings.Join(c.Attributes, ", ") + ")"
 		}
-		term.sayf("%s %s %s: %s", c.Timestamp, strings.TrimPrefix(c.Member+"/"+c.Env, "/"), c.Root, what)
+		term.sayf("%s %s %s: %s", c.Timestamp, strings.TrimPrefix(c.Project+"/"+c.Env, "/"), c.Root, what)
 		var pulls []string
 		for _, n := range c.Pulls {
 			pulls = append(pulls, fmt.Sprint("#", n))

@@ -100,7 +100,7 @@ func (w *generatedFiles) load() (err error) {
 	for _, f := range files {
 		header, _ := pipeline.HeaderOf(f.Text)
 		if header.Command != "" && !w.declares(f.Path) {
-			w.Generated = append(w.Generated, project.GeneratedFile{Member: w.memberAt(header.Dir), Path: f.Path, Generator: header.Command})
+			w.Generated = append(w.Generated, project.GeneratedFile{Project: w.projectAt(header.Dir), Path: f.Path, Generator: header.Command})
 		}
 	}
 	slices.SortStableFunc(w.Generated, func(a, b project.GeneratedFile) int { return strings.Compare(a.Path, b.Path) })
@@ -111,13 +111,13 @@ func (w *generatedFiles) declares(file string) bool {
 	return slices.ContainsFunc(w.Generated, func(g project.GeneratedFile) bool { return g.Path == file })
 }
 
-func (w *generatedFiles) memberAt(dir string) project.WorkspaceMember {
-	for _, m := range w.Declaration.Members {
+func (w *generatedFiles) projectAt(dir string) project.WorkspaceProject {
+	for _, m := range w.Declaration.ListedProjects {
 		if m.Dir == dir {
 			return m
 		}
 	}
-	return project.WorkspaceMember{Dir: dir, Kind: "chant"}
+	return project.WorkspaceProject{Dir: dir, Kind: "chant"}
 }
 
 func (w *generatedFiles) read(file string) (string, error) {
@@ -135,15 +135,15 @@ func (w *generatedFiles) rebuild(g project.GeneratedFile) (*pipeline.Result, err
 	if err != nil {
 		return nil, err
 	}
-	return w.generate(below(w.dir, g.Member.Dir), o)
+	return w.generate(below(w.dir, g.Project.Dir), o)
 }
 
 type listedWorkspace struct {
-	Name    string         `json:"name"`
-	Members []listedMember `json:"members"`
+	Name     string          `json:"name"`
+	Projects []listedProject `json:"members"`
 }
 
-type listedMember struct {
+type listedProject struct {
 	Name      string       `json:"name"` // empty for an undeclared root project
 	Dir       string       `json:"dir"`
 	Kind      string       `json:"kind"`
@@ -158,18 +158,18 @@ type listedFile struct {
 }
 
 func (w *generatedFiles) list(asJSON bool) error {
-	members := w.Declaration.Members
-	if root := w.memberAt("."); root.Name == "" && w.Projects[0].Dir == "." {
-		members = append([]project.WorkspaceMember{root}, members...)
+	projects := w.Declaration.ListedProjects
+	if root := w.projectAt("."); root.Name == "" && w.Projects[0].Dir == "." {
+		projects = append([]project.WorkspaceProject{root}, projects...)
 	}
 	out := listedWorkspace{Name: w.Declaration.Name}
-	for _, m := range members {
-		out.Members = append(out.Members, listedMember{m.Name, m.Dir, m.Kind, w.listFiles(m)})
+	for _, m := range projects {
+		out.Projects = append(out.Projects, listedProject{m.Name, m.Dir, m.Kind, w.listFiles(m)})
 	}
 	if asJSON {
 		return w.host.out().json(out)
 	}
-	for _, m := range out.Members {
+	for _, m := range out.Projects {
 		w.host.out().sayf("%s  %s  %s", cmp.Or(m.Name, "(root)"), m.Kind, m.Dir)
 		for _, f := range m.Generated {
 			w.host.out().sayf("  %s", f.Path)
@@ -178,10 +178,10 @@ func (w *generatedFiles) list(asJSON bool) error {
 	return nil
 }
 
-func (w *generatedFiles) listFiles(m project.WorkspaceMember) []listedFile {
+func (w *generatedFiles) listFiles(m project.WorkspaceProject) []listedFile {
 	files := []listedFile{}
 	for _, g := range w.Generated {
-		if g.Member != m || g.HandWritten != "" {
+		if g.Project != m || g.HandWritten != "" {
 			continue
 		}
 		f := listedFile{Path: g.Path, Command: g.Generator}

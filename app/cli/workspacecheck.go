@@ -27,7 +27,7 @@ const (
 type finding struct {
 	Check      string `json:"check"`
 	Severity   string `json:"severity"`
-	Member     string `json:"member,omitempty"`
+	Project    string `json:"member,omitempty"`
 	Path       string `json:"path"`
 	Message    string `json:"message"`
 	Suppressed string `json:"suppressed,omitempty"` // the declared reason
@@ -52,10 +52,10 @@ type tickCheck struct {
 func (c *workspaceCheck) run(ctx context.Context) {
 	for i, g := range c.Generated {
 		if i > 0 && c.Generated[i-1].Path == g.Path {
-			c.report(g, checkDuplicate, "is listed by %s and again by %s; remove one entry", c.Generated[i-1].Member.Name, g.Member.Name)
+			c.report(g, checkDuplicate, "is listed by %s and again by %s; remove one entry", c.Generated[i-1].Project.Name, g.Project.Name)
 		}
-		if owner, _ := c.Declaration.MemberOf(g.Path); cmp.Or(owner.Dir, ".") != g.Member.Dir && !pipeline.IsForgePath(g.Path) {
-			c.report(g, checkOutside, "is outside member %s and is not a CI file; list it in the member that contains it", g.Member.Name)
+		if owner, _ := c.Declaration.ProjectOf(g.Path); cmp.Or(owner.Dir, ".") != g.Project.Dir && !pipeline.IsForgePath(g.Path) {
+			c.report(g, checkOutside, "is outside member %s and is not a CI file; list it in the member that contains it", g.Project.Name)
 		}
 		for _, source := range g.Sources {
 			if _, err := os.Stat(below(c.dir, source)); err != nil {
@@ -136,10 +136,10 @@ func (c *workspaceCheck) compare(g project.GeneratedFile, text string, want ...s
 }
 
 func howToGenerate(g project.GeneratedFile) string {
-	if g.Member.Dir == "." {
+	if g.Project.Dir == "." {
 		return "run: " + g.Generator
 	}
-	return "in " + g.Member.Dir + ", run: " + g.Generator
+	return "in " + g.Project.Dir + ", run: " + g.Generator
 }
 
 func (c *workspaceCheck) report(g project.GeneratedFile, check, format string, args ...any) {
@@ -149,8 +149,8 @@ func (c *workspaceCheck) report(g project.GeneratedFile, check, format string, a
 	}
 	if severity = cmp.Or(c.Severity[check], severity); severity != "off" {
 		c.findings = append(c.findings, finding{
-			Check: check, Severity: severity, Member: g.Member.Name, Path: g.Path, Message: fmt.Sprintf(format, args...),
-			Suppressed: cmp.Or(g.Suppress[check], c.Suppress[g.Member.Name][check]),
+			Check: check, Severity: severity, Project: g.Project.Name, Path: g.Path, Message: fmt.Sprintf(format, args...),
+			Suppressed: cmp.Or(g.Suppress[check], c.Suppress[g.Project.Name][check]),
 		})
 	}
 }

@@ -26,8 +26,8 @@ func (w *generatedFiles) obstacles(ctx context.Context, checkout *repository.Che
 		if f.Info {
 			severity = "info"
 		}
-		member := cmp.Or(f.Member, w.memberAt(".").Name)
-		findings = append(findings, finding{Check: f.Check, Severity: severity, Member: member, Path: f.File, Message: f.Message, Suppressed: w.Suppress[member][f.Check]})
+		projectName := cmp.Or(f.Project, w.projectAt(".").Name)
+		findings = append(findings, finding{Check: f.Check, Severity: severity, Project: projectName, Path: f.File, Message: f.Message, Suppressed: w.Suppress[projectName][f.Check]})
 	}
 	return findings
 }

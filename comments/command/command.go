@@ -48,7 +48,8 @@ type Command struct {
 	// Sources is the full hash that followed --sources, or "". Any other value leaves Digest zero.
 	Sources string
 	Head    string // plan <sha>: 40 or 64 hex digits, lower case; else ""
-	Member  string // explain <member>, or --member of a repair; else ""
+	Member  string // explain <member>; else ""
+	Project string // --member of a repair; else ""
 	Mark    string // unlock <mark>, that of a group's apply; else ""
 	Line    int    // 1-based line of the body
 	Raw     string // the line as typed, without surrounding space and HTML comments

@@ -69,7 +69,7 @@ func takeFlag(args []string, flag string) (rest []string, value string) {
 
 // readCorrect reads ENV ROOT [--member NAME].
 func (c *Command) readCorrect(args []string) (why string) {
-	args, c.Member = takeFlag(args, "--member")
+	args, c.Project = takeFlag(args, "--member")
 	if len(args) != 2 || slices.ContainsFunc(args, isFlag) {
 		return `write "chant correct ENV ROOT", with a line for each root`
 	}
@@ -79,7 +79,7 @@ func (c *Command) readCorrect(args []string) (why string) {
 
 // readReplace reads ENV ROOT ADDRESS... [--member NAME].
 func (c *Command) readReplace(args []string) (why string) {
-	args, c.Member = takeFlag(args, "--member")
+	args, c.Project = takeFlag(args, "--member")
 	if len(args) < 3 {
 		return replaceUsage
 	}
@@ -103,11 +103,11 @@ func (c *Command) readUnlock(all []string) (why string) {
 	if len(all) == 0 {
 		return ""
 	}
-	args, member := takeFlag(all, "--member")
+	args, projectName := takeFlag(all, "--member")
 	args, id := takeFlag(args, "--lock-id")
 	if len(args) != 2 || !lockID.MatchString(id) {
 		return extra(all) + "; pull requests lock nothing; " + insteadOfForceUnlock
 	}
-	c.Env, c.Root, c.LockID, c.Member = args[0], args[1], id, member
+	c.Env, c.Root, c.LockID, c.Project = args[0], args[1], id, projectName
 	return ""
 }

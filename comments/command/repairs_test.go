@@ -6,10 +6,10 @@ func TestEnvironmentCommands(t *testing.T) {
 	for line, want := range map[string]Command{
 		"chant freeze prod --reason incident 12, see --help":  {Verb: Freeze, Env: "prod", Reason: "incident 12, see --help"},
 		`chant freeze prod a b --reason="the audit"`:          {Verb: Freeze, Env: "prod", Args: "a\nb", Reason: "the audit"},
-		"chant correct prod a --member team":                  {Verb: Correct, Env: "prod", Root: "a", Member: "team"},
+		"chant correct prod a --member team":                  {Verb: Correct, Env: "prod", Root: "a", Project: "team"},
 		"chant apply prod a b":                                {Verb: Apply, Env: "prod", Args: "a\nb"},
 		"chant unfreeze prod a":                               {Verb: Unfreeze, Env: "prod", Args: "a"},
-		"chant unlock prod a --lock-id=acme/prod --member .":  {Verb: Unlock, Env: "prod", Root: "a", LockID: "acme/prod", Member: "."},
+		"chant unlock prod a --lock-id=acme/prod --member .":  {Verb: Unlock, Env: "prod", Root: "a", LockID: "acme/prod", Project: "."},
 		`chant replace prod a module.m[0].a_b.c_d["x y"] e.f`: {Verb: Replace, Env: "prod", Root: "a", Args: `module.m[0].a_b.c_d["x y"]` + "\ne.f"},
 	} {
 		want.Line, want.Raw = 1, line

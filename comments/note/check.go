@@ -12,7 +12,7 @@ func CheckTitle(plans []Input) (title string, failed bool) {
 	var problems []string
 	for _, in := range plans {
 		if problem := checkProblem(in.local()); problem != "" {
-			problems = append(problems, strings.TrimSuffix(in.Report.Env+"/"+in.Report.Member, "/")+": "+unmarked(problem))
+			problems = append(problems, strings.TrimSuffix(in.Report.Env+"/"+in.Report.Project, "/")+": "+unmarked(problem))
 		}
 	}
 	if len(problems) == 0 {
@@ -54,8 +54,8 @@ func CheckSummary(plans []Input, limit int) string {
 func checkSection(in Input) string {
 	r := in.Report
 	title := "### " + Inline(r.Env)
-	if r.Member != "" {
-		title += " in member " + Inline(r.Member)
+	if r.Project != "" {
+		title += " in member " + Inline(r.Project)
 	}
 	if problem := checkProblem(in); problem != "" {
 		title += ": " + problem

@@ -100,8 +100,8 @@ func nextStep(in Input) string {
 func heading(in Input) string {
 	r := in.Report
 	where := " for " + Inline(r.Env)
-	if r.Member != "" {
-		where += " in member " + Inline(r.Member)
+	if r.Project != "" {
+		where += " in member " + Inline(r.Project)
 	}
 	return fmt.Sprintf("chant %s%s: %s", stageWord(r.Stage), where, verdict(in))
 }

@@ -141,7 +141,7 @@ func hostileInput(t *rapid.T) Input {
 	r.Stage = rapid.SampledFrom([]report.Stage{report.Plan, report.Apply}).Draw(t, "stage")
 	r.Status = rapid.SampledFrom([]report.Status{report.Planned, report.PlanFailed, report.Nothing, report.Applied, report.Failed, report.Refused, report.Waiting, ""}).Draw(t, "status")
 	r.Refusal = rapid.SampledFrom([]report.Refusal{report.NotApproved, report.PlanChanged, report.NotGreen, ""}).Draw(t, "refusal")
-	r.Env, r.Member, r.Head, r.Base, r.Op, r.Gate = s("env"), s("member"), s("head"), s("base"), "pr-1", "pr-apply"
+	r.Env, r.Project, r.Head, r.Base, r.Op, r.Gate = s("env"), s("member"), s("head"), s("base"), "pr-1", "pr-apply"
 	r.Digest, r.Message = digestFor(t), s("message")
 	r.Approval = report.Approval{Status: rapid.SampledFrom([]report.ApprovalStatus{report.Approved, report.Changed, report.Pending}).Draw(t, "approval"), ApprovedBy: list("by")}
 	r.Selection = graph.Selection{Changed: list("changed"), Unclaimed: list("unclaimed"), Waves: [][]string{list("wave")}}

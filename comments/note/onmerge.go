@@ -10,8 +10,8 @@ func (in Input) releaseNotice() []string {
 		return nil
 	}
 	command := "chant components promote --release --to " + r.Env
-	if r.Member != "" {
-		command += " --member " + r.Member
+	if r.Project != "" {
+		command += " --member " + r.Project
 	}
 	why := "because `applyOnMerge` is off"
 	if in.byJob { // it does not know the other jobs of its pipeline

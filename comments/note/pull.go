@@ -97,7 +97,7 @@ func (p Pull) prepared() Pull {
 	}
 	slices.SortStableFunc(places, func(a, b Place) int { return len(p.before(a)) - len(p.before(b)) })
 	shown := slices.DeleteFunc(slices.Clone(places), func(at Place) bool {
-		return at.Row.Phase == PhaseUnchanged && (crowded || at.Report.Member != "") && len(at.remarks()) == 0
+		return at.Row.Phase == PhaseUnchanged && (crowded || at.Report.Project != "") && len(at.remarks()) == 0
 	})
 	if len(shown) == 0 {
 		shown = places[:min(1, len(places))]
@@ -132,10 +132,10 @@ func (p Pull) affected() []Place {
 
 // name returns the place's name, escaped for Markdown.
 func (at Place) name() string {
-	if at.Report.Member == "" {
+	if at.Report.Project == "" {
 		return Text(at.Report.Env)
 	}
-	return Text(at.Report.Env) + " of " + Inline(at.Report.Member)
+	return Text(at.Report.Env) + " of " + Inline(at.Report.Project)
 }
 
 func placeNames(places []Place) string {

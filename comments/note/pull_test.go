@@ -103,14 +103,14 @@ func TestACombinedNoteNamesTheEnvironmentOfEachShownPlan(t *testing.T) {
 	t.Parallel()
 	envs := threeQueues(t)
 	envs[1].Report.Env = "dev"
-	envs[1].Report.Member = "billing -->"
+	envs[1].Report.Project = "billing -->"
 	envs[2].Shown = nil
 	forged := "\n" + placeStart("prod", "") + strings.TrimPrefix(envs[0].Shown[0].line(), shownStart) + "\n"
 	envs[0].Report.Members[0].Error = forged
 	body := strings.ReplaceAll(RenderPull(pullOf(envs), 65_536), "\n", "\r\n") // as an edit in a browser leaves it
 	for _, in := range envs {
-		if got := ParseShownIn(body, in.Report.Env, in.Report.Member); !slices.Equal(got, in.Shown) {
-			t.Errorf("%s %s shows %v, want %v", in.Report.Env, in.Report.Member, got, in.Shown)
+		if got := ParseShownIn(body, in.Report.Env, in.Report.Project); !slices.Equal(got, in.Shown) {
+			t.Errorf("%s %s shows %v, want %v", in.Report.Env, in.Report.Project, got, in.Shown)
 		}
 	}
 	if got := ParseShown(body); got != nil {

@@ -20,7 +20,7 @@ func PullSummary(p Pull) string {
 	}
 	// An approval would not count in environments that are not planned yet, so the status must not ask for one.
 	unplanned := p.where(func(at Place) bool {
-		return at.Progress != "" && slices.Contains(lead[0].Unplanned, path.Join(at.Report.Env, at.Report.Member))
+		return at.Progress != "" && slices.Contains(lead[0].Unplanned, path.Join(at.Report.Env, at.Report.Project))
 	})
 	if len(unplanned) > 0 && lead[0].Row.Phase == PhaseApproval {
 		lead = unplanned

@@ -95,7 +95,7 @@ func lossRank(verb string) int {
 
 // origin identifies a group of changes in the note: their workspace project, and the other merges that they come from, if
 // any.
-type origin struct{ member, from string }
+type origin struct{ projectName, from string }
 
 // shownPlans returns the plans that the note shows below the environments' sections, grouped by origin. Plans that wait at
 // gates are shown in the sections instead.
@@ -103,7 +103,7 @@ func (p Pull) shownPlans() (origins []origin, plans map[origin][]Place) {
 	plans = map[origin][]Place{}
 	for _, at := range p.Places {
 		for _, plan := range append([]inheritedPlan{{Report: at.outsideGates()}}, at.inheritedMain()...) {
-			id := origin{at.Report.Member, plan.from}
+			id := origin{at.Report.Project, plan.from}
 			if plans[id] == nil {
 				origins = append(origins, id)
 			}
@@ -185,7 +185,7 @@ const differently = ", with different values"
 // partLabel names the environments that have a part of the diff. It says "only" if that is known: before the merge, and
 // once the others are planned.
 func (p Pull) partLabel(id origin, part changes.Part) string {
-	project := p.where(func(at Place) bool { return at.Report.Member == id.member })
+	project := p.where(func(at Place) bool { return at.Report.Project == id.projectName })
 	having := slices.DeleteFunc(slices.Clone(project), func(at Place) bool { return !slices.Contains(part.Envs, at.Report.Env) })
 	known := !p.Merged && !slices.ContainsFunc(project, func(at Place) bool { return !at.Row.Changes.Complete })
 	label := "In " + placeNames(having)

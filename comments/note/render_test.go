@@ -59,7 +59,7 @@ func TestNotesReadAsRecorded(t *testing.T) {
 		},
 		"plan-unenforced": func(in *Input) { in.Ask.Unenforced = []string{"identity.gates.pr-apply", "minApprovals"} },
 		"plan-nobody-can-approve-in-a-member": func(in *Input) {
-			in.Ask.Approvers, in.Report.Member, in.Marker = []string{"github:dana", "github:lee"}, "network", "<!-- chant-pr:prod:network -->"
+			in.Ask.Approvers, in.Report.Project, in.Marker = []string{"github:dana", "github:lee"}, "network", "<!-- chant-pr:prod:network -->"
 			in.Ask.Excluded = []string{"github:lee", "github:dana"}
 		},
 	} {

@@ -8,7 +8,7 @@ import (
 
 // Resumed is what "chant apply" does in one environment and project.
 type Resumed struct {
-	Env, Member string
+	Env, Project string
 	// Starts reports that the environment's apply runs again, and Whole that it applies all roots together.
 	Starts, Whole bool
 	// Roots are the roots that the command resumes, if they are known. Waits has those that also wait for something else.
@@ -23,8 +23,8 @@ func Resuming(places []Resumed) string {
 	var paragraphs []string
 	for _, p := range places {
 		where := Inline(p.Env)
-		if p.Member != "" {
-			where += " of " + Inline(p.Member)
+		if p.Project != "" {
+			where += " of " + Inline(p.Project)
 		}
 		if p.Starts {
 			paragraphs = append(paragraphs, p.resumes(where))

@@ -13,7 +13,7 @@ func TestRepliesToAnApply(t *testing.T) {
 	golden(t, "resumed", Resuming([]Resumed{
 		{Env: "dev", Starts: true, Whole: true, Roots: []string{"app", "db"}},
 		{Env: "idle"},
-		{Env: "test", Member: "team", Starts: true},
+		{Env: "test", Project: "team", Starts: true},
 		{Env: "prod", Starts: true, Roots: []string{"app", "web"}, Held: []string{"net"}, Waits: map[string]record.Stop{
 			"app": {Cause: record.Dependency, By: "net"}, "web": {Cause: record.Frozen, By: "@all"},
 		}},

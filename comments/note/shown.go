@@ -87,8 +87,8 @@ func parseShownLine(line string) (p ShownPlan, valid bool) {
 
 // placeStart returns the start of a combined note's hidden line for one environment and project. Other notes use
 // shownStart.
-func placeStart(env, member string) string {
-	return placePrefix + url.QueryEscape(env) + ":" + url.QueryEscape(member) + " "
+func placeStart(env, projectName string) string {
+	return placePrefix + url.QueryEscape(env) + ":" + url.QueryEscape(projectName) + " "
 }
 
 // hiddenLines returns the marker, and a hidden line for each plan that an environment shows. A plan whose line does not
@@ -97,7 +97,7 @@ func (p Pull) hiddenLines(budget int) string {
 	text := PullMarker + "\n"
 	for _, at := range p.Places {
 		for _, plan := range at.Shown {
-			line := placeStart(at.Report.Env, at.Report.Member) + strings.TrimPrefix(plan.line(), shownStart) + "\n"
+			line := placeStart(at.Report.Env, at.Report.Project) + strings.TrimPrefix(plan.line(), shownStart) + "\n"
 			if len(text)+len(line) <= budget {
 				text += line
 			}
@@ -107,7 +107,7 @@ func (p Pull) hiddenLines(budget int) string {
 }
 
 // ParseShownIn reads the plans that a note of either form shows for an environment and project, oldest first.
-func ParseShownIn(body, env, member string) (plans []ShownPlan) {
+func ParseShownIn(body, env, projectName string) (plans []ShownPlan) {
 	marker, rest, _ := strings.Cut(body, "\n")
 	if strings.TrimSpace(marker) != PullMarker {
 		return ParseShown(body)
@@ -116,7 +116,7 @@ func ParseShownIn(body, env, member string) (plans []ShownPlan) {
 		if !strings.HasPrefix(line, placePrefix) {
 			break
 		}
-		fields, own := strings.CutPrefix(line, placeStart(env, member))
+		fields, own := strings.CutPrefix(line, placeStart(env, projectName))
 		if p, valid := parseShownLine(shownStart + fields); own && valid {
 			plans = append(plans, p)
 		}

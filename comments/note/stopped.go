@@ -24,8 +24,8 @@ type Stop struct {
 func Stopped(in Input, stops []Stop, author, noteURL string) string {
 	var b strings.Builder
 	where := Inline(in.Report.Env)
-	if in.Report.Member != "" {
-		where += " in member " + Inline(in.Report.Member)
+	if in.Report.Project != "" {
+		where += " in member " + Inline(in.Report.Project)
 	}
 	for _, s := range stops {
 		in := in.local()

@@ -12,8 +12,8 @@ import (
 
 // StopPrefix starts the markers of the alerts about stopped roots in one place. A sequence number follows,
 // and then ROOT=REASON for each root. Both are hashed, because a name could end the HTML comment.
-func StopPrefix(number int, env, member string) string {
-	return fmt.Sprintf("%s%d:%s:%s ", stopped, number, env, member)
+func StopPrefix(number int, env, projectName string) string {
+	return fmt.Sprintf("%s%d:%s:%s ", stopped, number, env, projectName)
 }
 
 func rootHash(name string) string { return fmt.Sprintf("%.4x", sha256.Sum256([]byte(name))) }

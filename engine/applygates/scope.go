@@ -15,8 +15,8 @@ import (
 type Scope struct {
 	rootstate.Span
 
-	Member string // the workspace project
-	Env    project.Env
+	Project string
+	Env     project.Env
 	// ReviewRules reports that nobody may approve their own change.
 	ReviewRules bool
 	Path        rootstate.Path
@@ -49,7 +49,9 @@ func (s Scope) At(position int) Scope {
 }
 
 // OpAt returns the op that names the gates of the commit s.Merges[position].
-func (s Scope) OpAt(position int) string { return project.OpGreen(s.Merges[position].Commit, s.Member) }
+func (s Scope) OpAt(position int) string {
+	return project.OpGreen(s.Merges[position].Commit, s.Project)
+}
 
 // ApprovesPlan reports whether a record at the gates of the commit s.Merges[position] is an approval that can cover later
 // plans, as a pull request's does. In an apply as a whole, the newest commit's gates are decided by their digests instead,
@@ -82,7 +84,7 @@ func (s Scope) Related(position int) (r gate.Related) {
 	for i, m := range s.Merges {
 		ops := []string{s.OpAt(i)}
 		if m.PR != nil {
-			ops = append(ops, project.OpPull(*m.PR, s.Member))
+			ops = append(ops, project.OpPull(*m.PR, s.Project))
 		}
 		for _, op := range ops {
 			commits[op] = m.Commit
@@ -117,7 +119,7 @@ func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Do
 		}
 		unrelated := s.ByRoot() && doc != nil && !s.Carries(*m, members...)
 		if !unrelated && !then.isCancelled(merge, doc) {
-			ops = append(ops, project.OpPull(*m.PR, s.Member))
+			ops = append(ops, project.OpPull(*m.PR, s.Project))
 		}
 	}
 	return ops

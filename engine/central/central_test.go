@@ -92,7 +92,7 @@ func TestAPolicyWithoutWaiversNamesNobody(t *testing.T) {
 func TestWhichEditsConcernAnEnvironment(t *testing.T) {
 	t.Parallel()
 	const commit = "0123456789012345678901234567890123456789"
-	member := project.LedgerPrefix("app")
+	appPrefix := project.LedgerPrefix("app")
 	repair := string(record.Repair{Number: 1, Env: "prod", Root: "a", By: "github:bob", Drift: true, Status: record.RepairWaiting}.JSON())
 	prod, all := []string{"prod"}, []string{""}
 	for _, tt := range []struct {
@@ -100,10 +100,10 @@ func TestWhichEditsConcernAnEnvironment(t *testing.T) {
 		want                []string
 	}{
 		{record.MergePath("", "prod", commit), "", "{}", prod},
-		{record.MergePath(member, "prod", commit), "{}", "", prod},
+		{record.MergePath(appPrefix, "prod", commit), "{}", "", prod},
 		{record.AppliesPath("", "dev", commit), "", "{}", []string{"dev"}},
 		{record.GreenApplyPath("", "prod"), "", "{}", prod},
-		{record.AttemptPath(member, "prod"), "", "{}", prod},
+		{record.AttemptPath(appPrefix, "prod"), "", "{}", prod},
 		{record.BasePath("", "prod"), "", "{}", prod},
 		{record.GreenApplyPath("", "prod.base"), "", "{}", []string{"prod.base"}},
 		{record.StatesPath("", "prod"), "", "{}", prod},
@@ -115,7 +115,7 @@ func TestWhichEditsConcernAnEnvironment(t *testing.T) {
 		{"_gates/pr-1.jsonl", "a\nb", "a\nb\nc", nil},
 		{"_gates/pr-1.jsonl", "a\nb", "a", all},
 		{"_gates/pr-1.jsonl", "a\nb", "a\nb spoilt", all},
-		{member + "_gates/pr-1.jsonl", "a", "", all},
+		{appPrefix + "_gates/pr-1.jsonl", "a", "", all},
 		{"_documents/ab/abc.json", "", "{}", nil},
 		{"README.md", "", "text", nil},
 	} {

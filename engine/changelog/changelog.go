@@ -12,7 +12,7 @@ import (
 
 // Env is the records of one environment of one project.
 type Env struct {
-	Name, Member string
+	Name, Project string
 	// Runs are oldest first.
 	Runs   []record.Changes
 	Merges []record.Merge
@@ -35,7 +35,8 @@ type Source struct {
 type Line struct {
 	Source
 
-	Env, Member              string
+	Env                      string
+	Project                  string `json:"Member"` // its name in stored indexes
 	Commit, Timestamp, Cause string
 	Authors                  []string
 	Rows                     []Row
@@ -73,7 +74,7 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 		i := slices.IndexFunc(lines, func(l Line) bool { return l.Source == from.Source })
 		if i < 0 {
 			i = len(lines)
-			lines = append(lines, Line{Source: from.Source, Env: x.Name, Member: x.Member, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Partial: partial})
+			lines = append(lines, Line{Source: from.Source, Env: x.Name, Project: x.Project, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Partial: partial})
 		}
 		lines[i].Authors = lists.Union(lines[i].Authors, from.authors)
 		lines[i].Rows = append(lines[i].Rows, row)

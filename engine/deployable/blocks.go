@@ -110,17 +110,17 @@ func ApplyOnMerge(d *project.Declaration, envs ...project.Env) snippet.Block {
 	return snippet.In(d.File, append(fields, snippet.EachEnv(names, snippet.On("applyOnMerge")))...)
 }
 
-func (f Facts) newMembers() snippet.Block {
+func (f Facts) newProjects() snippet.Block {
 	taken := map[string]bool{}
-	for _, m := range f.Declaration.Members {
+	for _, m := range f.Declaration.ListedProjects {
 		taken[m.Name] = true
 	}
-	var members []snippet.Value
+	var projects []snippet.Value
 	for _, dir := range f.Unlisted {
-		members = append(members, snippet.Object(
+		projects = append(projects, snippet.Object(
 			snippet.Set("name", snippet.Text(newName(dir, taken))), snippet.Set("dir", snippet.Text(dir)), snippet.Set("kind", snippet.Text("chant"))))
 	}
-	return snippet.In(f.Declaration.File, snippet.Set("members", snippet.List(members...)))
+	return snippet.In(f.Declaration.File, snippet.Set("members", snippet.List(projects...)))
 }
 
 // backendOf returns advice on adding the settings that a root's backend lacks. If a root rule declares the root, it does

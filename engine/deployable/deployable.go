@@ -63,7 +63,7 @@ type Code struct {
 
 // Finding is one reason why a part of the workspace cannot deploy. Its message ends with the fix.
 type Finding struct {
-	Check, Member, File, Message string
+	Check, Project, File, Message string
 	// Info marks a finding that is not an error, because it may be deliberate.
 	Info bool
 }
@@ -72,7 +72,7 @@ type Finding struct {
 func Check(f Facts) (all []Finding) {
 	for _, p := range f.Projects {
 		for _, found := range slices.Concat(p.unclaimed(), f.components(p), f.undeclared(p)) {
-			found.Member = p.Member
+			found.Project = p.ProjectName
 			all = append(all, found)
 		}
 	}
@@ -80,7 +80,7 @@ func Check(f Facts) (all []Finding) {
 	for _, dir := range f.Unlisted {
 		unlisted = append(unlisted, f.warn(undeclared, "%s has a chant.config file, but is no member, so nothing in it deploys; list it with the kind other, or ", dir))
 	}
-	all = slices.Concat(all, fixedBy(f.newMembers(), unlisted), f.recording())
+	all = slices.Concat(all, fixedBy(f.newProjects(), unlisted), f.recording())
 	for _, env := range f.Envs {
 		all = append(all, f.applying(env)...)
 		all = append(all, f.approving(env)...)

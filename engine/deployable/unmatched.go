@@ -11,8 +11,8 @@ func (f Facts) unmatched() (all []Finding) {
 	counts := map[string]int{}
 	for _, p := range f.Unmatched {
 		counts[p.File]++
-		member, _ := f.Declaration.MemberOf(p.File)
-		found := Finding{Check: unmatched, Member: member.Name, File: p.File, Message: strings.TrimPrefix(p.Field+": ", ": ") + p.Message + "; " + p.Next}
+		proj, _ := f.Declaration.ProjectOf(p.File)
+		found := Finding{Check: unmatched, Project: proj.Name, File: p.File, Message: strings.TrimPrefix(p.Field+": ", ": ") + p.Message + "; " + p.Next}
 		if p.Line > 0 {
 			found.Message = fmt.Sprintf("line %d: %s", p.Line, found.Message)
 		}

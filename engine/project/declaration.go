@@ -12,15 +12,15 @@ const Reader = "0.124.0"
 
 // Declaration is chant.workspace.json or .jsonc.
 type Declaration struct {
-	Name        string
-	Schema      int
-	MinReader   string
-	Members     []WorkspaceMember
-	Green       *Green    // ci.green; nil when not declared
-	Identity    *Identity // nil when not declared
-	ReviewRules bool      // security: ["review-rules"]
-	Bot         *Bot      // x-bot; nil when not declared
-	File        string
+	Name           string
+	Schema         int
+	MinReader      string
+	ListedProjects []WorkspaceProject
+	Green          *Green    // ci.green; nil when not declared
+	Identity       *Identity // nil when not declared
+	ReviewRules    bool      // security: ["review-rules"]
+	Bot            *Bot      // x-bot; nil when not declared
+	File           string
 	// DefaultBranch is the repository's default branch, for environments that name none. It is not in the file: the caller
 	// fills it in if it is known.
 	DefaultBranch string
@@ -31,9 +31,9 @@ type Declaration struct {
 	Commit string
 }
 
-// WorkspaceMember is an entry of the workspace file's "members". Dir is slash-separated and relative to the workspace,
+// WorkspaceProject is an entry of the workspace file's "members". Dir is slash-separated and relative to the workspace,
 // and is "." for the top directory.
-type WorkspaceMember struct {
+type WorkspaceProject struct {
 	Name    string
 	Dir     string
 	Kind    string // chant, workspace, other, or a plugin's kind

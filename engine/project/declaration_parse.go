@@ -14,8 +14,8 @@ const identityReader = "0.102.0"
 
 // Limits on the lists whose items are compared pair by pair.
 const (
-	maxMembers = 1000
-	maxEnvs    = 100
+	maxProjects = 1000
+	maxEnvs     = 100
 )
 
 // ParseDeclaration reads chant.workspace.json strictly. The error is Problems, with every fault found. If the file
@@ -35,7 +35,7 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 	r.nearBot(n)
 	o.text("$schema")
 	d := &Declaration{File: n.File, MinReader: o.name("minReader", versionPattern, versionWords)}
-	d.Name = o.requiredName("name", memberPattern, memberWords)
+	d.Name = o.requiredName("name", projectPattern, projectWords)
 	d.Schema = o.count("schema", 0, 1)
 	if o.required("schema", "write 1") != nil && d.Schema > 1 {
 		r.code = CodeReaderTooOld
@@ -43,7 +43,7 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 		r.code = CodeInvalid
 	}
 	r.is(o.node.Get("checks"), Object, "checks")
-	d.Members = r.members(o)
+	d.ListedProjects = r.projects(o)
 	d.Green = r.green(o)
 	if d.Green == nil && greenOnMerge(n) {
 		d.Green = r.impliedGreen(n.Get("x-bot"))
@@ -79,12 +79,12 @@ func (r *reader) nearBot(n *Node) {
 	}
 }
 
-func (r *reader) members(o object) []WorkspaceMember {
-	var members []WorkspaceMember
+func (r *reader) projects(o object) []WorkspaceProject {
+	var projects []WorkspaceProject
 	names := map[string]string{} // name -> field that took it
-	for i, item := range o.fewer("members", maxMembers) {
+	for i, item := range o.fewer("members", maxProjects) {
 		field := fmt.Sprintf("members[%d]", i)
-		m, ok := r.member(item, field)
+		m, ok := r.project(item, field)
 		if !ok {
 			continue
 		}
@@ -92,30 +92,30 @@ func (r *reader) members(o object) []WorkspaceMember {
 			r.fail(m.Line, field+".name", "names must be unique across members and groups", "%q is the name of %s too", m.Name, first)
 		}
 		names[m.Name] = field
-		r.placement(members, &m, field)
-		members = append(members, m)
+		r.placement(projects, &m, field)
+		projects = append(projects, m)
 	}
-	for i, item := range o.fewer("groups", maxMembers) {
+	for i, item := range o.fewer("groups", maxProjects) {
 		field := fmt.Sprintf("groups[%d]", i)
 		if !r.is(item, Object, field) {
 			continue
 		}
-		name := object{r, item, field}.requiredName("name", memberPattern, memberWords)
+		name := object{r, item, field}.requiredName("name", projectPattern, projectWords)
 		if first, dup := names[name]; dup && name != "" {
 			r.fail(item.Line, field+".name", "names must be unique across members and groups", "%q is the name of %s too", name, first)
 		}
 		names[name] = field
 	}
-	return members
+	return projects
 }
 
-func (r *reader) member(n *Node, field string) (WorkspaceMember, bool) {
+func (r *reader) project(n *Node, field string) (WorkspaceProject, bool) {
 	o, ok := r.object(n, field, true, "name", "dir", "kind", "because", "generated", "suppress")
 	if !ok {
-		return WorkspaceMember{}, false
+		return WorkspaceProject{}, false
 	}
-	m := WorkspaceMember{Line: n.Line}
-	m.Name = o.requiredName("name", memberPattern, memberWords)
+	m := WorkspaceProject{Line: n.Line}
+	m.Name = o.requiredName("name", projectPattern, projectWords)
 	o.required("dir", "write the directory relative to the workspace")
 	m.Dir = o.text("dir")
 	o.required("kind", "use chant, workspace, other or a plugin's kind")
@@ -132,7 +132,7 @@ func (r *reader) member(n *Node, field string) (WorkspaceMember, bool) {
 
 // placement checks that a workspace project lies inside the workspace, and not inside another one except the top
 // directory.
-func (r *reader) placement(before []WorkspaceMember, m *WorkspaceMember, field string) {
+func (r *reader) placement(before []WorkspaceProject, m *WorkspaceProject, field string) {
 	r.code = CodePlacement
 	defer func() { r.code = CodeInvalid }()
 	if m.Dir == "" {

@@ -33,7 +33,7 @@ func TestDeclarationOfTheSheetIsRead(t *testing.T) {
   "x-bot": {"envs":[{"name":"prod","approvers":["GitHub:Alice","github:@Org/team","github:alice"],"vars":{"zone":{"id":"z1"}}}],
             "plan":{"forks":"on-command","paths":["infra/**"]}} }`)
 	want := &Declaration{Name: "estate", Schema: 1, MinReader: "0.108.0", File: "chant.workspace.json",
-		Members: []WorkspaceMember{{Name: "network", Dir: "infra/network", Kind: "chant", Line: 2}, {Name: "docs", Dir: "docs", Kind: "other", Because: "no project", Line: 2}},
+		ListedProjects: []WorkspaceProject{{Name: "network", Dir: "infra/network", Kind: "chant", Line: 2}, {Name: "docs", Dir: "docs", Kind: "other", Because: "no project", Line: 2}},
 		Green: &Green{Branch: "main", Window: 36 * time.Hour, Require: []string{"check", "e2e"},
 			Phases: map[string]Phase{"check": {Runs: []string{"lint", "unit (*)"}}, "e2e": {Runs: []string{"e2e"}, SkippedPass: true}}},
 		Identity:    &Identity{Attribution: "identified", Gates: map[string]GateRule{"pr-apply": {Class: "human"}, "release": {}}},
@@ -152,11 +152,11 @@ func TestDeclarationProblemsNameFieldAndFix(t *testing.T) {
 	}
 }
 
-func TestMembersInsideTheRootMemberAreFine(t *testing.T) {
+func TestProjectsInsideTheRootProjectAreFine(t *testing.T) {
 	t.Parallel()
 	d := declare(t, with(`"members":[{"name":"root","dir":".","kind":"chant"},{"name":"a","dir":"a","kind":"chant"},{"name":"ab","dir":"ab","kind":"chant"}]`))
-	if len(d.Members) != 3 {
-		t.Errorf("members %v", d.Members)
+	if len(d.ListedProjects) != 3 {
+		t.Errorf("members %v", d.ListedProjects)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 // GeneratedFile is an entry of a workspace project's "generated" list. Its paths are relative to the workspace.
 type GeneratedFile struct {
-	Member      WorkspaceMember
+	Project     WorkspaceProject
 	Path        string
 	Generator   string // a command line that runs in the member's directory
 	Sources     []string
@@ -37,22 +37,22 @@ func ParseChecks(n *Node) (Checks, error) {
 			c.Severity[f.Name] = object{r, checks, "checks"}.oneOf(f.Name, "error", "warning", "info", "off")
 		}
 	}
-	for i, m := range d.Members {
-		member := object{r, n.Get("members").Items[i], fmt.Sprintf("members[%d]", i)}
-		c.Suppress[m.Name] = member.suppressions()
-		for _, entry := range member.objects("generated", "path", "generator", "sources", "handWritten", "suppress") {
+	for i, m := range d.ListedProjects {
+		listed := object{r, n.Get("members").Items[i], fmt.Sprintf("members[%d]", i)}
+		c.Suppress[m.Name] = listed.suppressions()
+		for _, entry := range listed.objects("generated", "path", "generator", "sources", "handWritten", "suppress") {
 			c.Generated = append(c.Generated, entry.generatedFile(m))
 		}
 	}
 	return c, r.problems.Err()
 }
 
-func (o object) generatedFile(m WorkspaceMember) GeneratedFile {
+func (o object) generatedFile(m WorkspaceProject) GeneratedFile {
 	o.required("path", "write it relative to the member's directory")
 	o.required("generator", "write the command that generates the file")
 	name := o.text("path")
 	g := GeneratedFile{
-		Member: m, Path: path.Join(m.Dir, name), Generator: o.text("generator"), Suppress: o.suppressions(),
+		Project: m, Path: path.Join(m.Dir, name), Generator: o.text("generator"), Suppress: o.suppressions(),
 		Sources: o.words("sources", func(s string) string { return badDir(s, false) }),
 	}
 	if next := cmp.Or(badDir(name, true), badDir(g.Path, false)); next != "" {

@@ -14,39 +14,41 @@ import (
 // project, and is empty for the one in the top directory.
 
 // OpPull is the op of pull request n.
-func OpPull(n int, member string) string { return withMember("pr-"+strconv.Itoa(n), member) }
+func OpPull(n int, projectName string) string { return withProject("pr-"+strconv.Itoa(n), projectName) }
 
 // Short abbreviates a commit ID to the 12 digits that messages and ops use.
 func Short(sha string) string { return sha[:min(12, len(sha))] }
 
 // OpGreen is the op of the gates at which a commit's apply waits. sha has 40 to 64 hex digits.
-func OpGreen(sha, member string) string {
-	return withMember("green-"+Short(sha), member)
+func OpGreen(sha, projectName string) string {
+	return withProject("green-"+Short(sha), projectName)
 }
 
 // OpRepair is the op of a project's nth repair, which replaces a resource on request. It names no commit, so that its
 // approval outlives unrelated merges. Its prefix is one that declared Ops cannot have.
-func OpRepair(n int, member string) string { return withMember("green-repair"+strconv.Itoa(n), member) }
+func OpRepair(n int, projectName string) string {
+	return withProject("green-repair"+strconv.Itoa(n), projectName)
+}
 
 // RepairOf returns the number in the op of a repair, or 0 for another op.
 func RepairOf(op string) (n int) {
-	if _, err := fmt.Sscanf(op, "green-repair%d", &n); err != nil || n < 1 || OpRepair(n, MemberOfOp(op)) != op {
+	if _, err := fmt.Sscanf(op, "green-repair%d", &n); err != nil || n < 1 || OpRepair(n, ProjectOfOp(op)) != op {
 		return 0
 	}
 	return n
 }
 
-func withMember(op, member string) string {
-	if member == "" {
+func withProject(op, projectName string) string {
+	if projectName == "" {
 		return op
 	}
-	return op + "-" + member
+	return op + "-" + projectName
 }
 
 var pullPattern = regexp.MustCompile(`^pr-([0-9]{1,18})(?:-([a-z0-9][a-z0-9-]*))?$`)
 
 // PullOf is the inverse of OpPull.
-func PullOf(op string) (n int, member string, ok bool) {
+func PullOf(op string) (n int, projectName string, ok bool) {
 	m := pullPattern.FindStringSubmatch(op)
 	if m == nil {
 		return 0, "", false
@@ -55,14 +57,14 @@ func PullOf(op string) (n int, member string, ok bool) {
 	return n, m[2], err == nil
 }
 
-// MemberOfOp returns the workspace project in the op of a pull request or a green commit. It returns "" for the project
+// ProjectOfOp returns the workspace project in the op of a pull request or a green commit. It returns "" for the project
 // in the top directory, and for other ops.
-func MemberOfOp(op string) string {
-	_, member, _ := PullOf(op)
+func ProjectOfOp(op string) string {
+	_, projectName, _ := PullOf(op)
 	if rest, green := strings.CutPrefix(op, "green-"); green {
-		_, member, _ = strings.Cut(rest, "-")
+		_, projectName, _ = strings.Cut(rest, "-")
 	}
-	return member
+	return projectName
 }
 
 // RoundGate is the gate of round n of an apply; the main pass is round 1.
@@ -88,11 +90,11 @@ func HotfixGate(gate, component string) string {
 }
 
 // NoteMarker is the first line of chant's comment for an environment, by which the comment is found again.
-func NoteMarker(env, member string) string {
-	if member == "" {
+func NoteMarker(env, projectName string) string {
+	if projectName == "" {
 		return "<!-- chant-pr:" + env + " -->"
 	}
-	return "<!-- chant-pr:" + env + ":" + member + " -->"
+	return "<!-- chant-pr:" + env + ":" + projectName + " -->"
 }
 
 // The stages that a commit status can be named after.
@@ -104,12 +106,12 @@ const (
 // maxContext is the longest name that forges accept for a commit status.
 const maxContext = 255
 
-// Context returns the name of a commit status: chant/<stage>, then /<member> for a workspace project, then @<env> if
+// Context returns the name of a commit status: chant/<stage>, then /<project> for a workspace project, then @<env> if
 // withEnv is set. A name that is too long is cut and ends in a hash, so that it stays distinct and stable.
-func Context(stage, member, env string, withEnv bool) string {
+func Context(stage, projectName, env string, withEnv bool) string {
 	context := "chant/" + stage
-	if member != "" {
-		context += "/" + member
+	if projectName != "" {
+		context += "/" + projectName
 	}
 	if withEnv {
 		context += "@" + env
@@ -127,23 +129,23 @@ func SharedBranch(envs []Env) bool { return len(envs) > 1 }
 
 // LedgerPrefix returns the directory of a workspace project's files on the ledger branch. It is "" for the project in
 // the top directory.
-func LedgerPrefix(member string) string {
-	if member == "" {
+func LedgerPrefix(projectName string) string {
+	if projectName == "" {
 		return ""
 	}
-	return "_members/" + member + "/"
+	return "_members/" + projectName + "/"
 }
 
-// MemberOfPrefix is the inverse of LedgerPrefix.
-func MemberOfPrefix(prefix string) string {
+// ProjectOfPrefix is the inverse of LedgerPrefix.
+func ProjectOfPrefix(prefix string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(prefix, "_members/"), "/")
 }
 
 // LeaseKey returns the key of the lease that lets only one apply run in an environment. It starts with the ledger
 // prefix, so that the git ref of a workspace project cannot collide with that of an environment of the same name.
-func LeaseKey(env, member string) string {
-	if member == "" {
+func LeaseKey(env, projectName string) string {
+	if projectName == "" {
 		return "ci-apply/" + env
 	}
-	return fmt.Sprintf("%sci-apply/%s/%s", LedgerPrefix(member), member, env)
+	return fmt.Sprintf("%sci-apply/%s/%s", LedgerPrefix(projectName), projectName, env)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	memberPattern    = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`)
+	projectPattern   = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`)
 	phasePattern     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`)
 	envPattern       = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 	gatePattern      = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
@@ -30,7 +30,7 @@ var (
 )
 
 const (
-	memberWords  = "lower-case letters, digits and dashes, starting with a letter or digit, at most 40"
+	projectWords = "lower-case letters, digits and dashes, starting with a letter or digit, at most 40"
 	phaseWords   = "letters, digits, dots, dashes and underscores, starting with a letter or digit, at most 64"
 	envWords     = "letters, digits, dots, dashes and underscores, starting with a letter or digit, at most 63"
 	gateWords    = "letters, digits, dots, dashes and underscores, starting with a letter or digit, at most 100"

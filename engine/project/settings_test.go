@@ -30,7 +30,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 
 // notRules says why the other fields are none.
 var notRules = map[string]string{
-	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.Members Declaration.File " +
+	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.ListedProjects Declaration.File " +
 		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Env.DeclaredIn Identity.SignersFile",
 	"says how a pull request is shown":    "Bot.CombinedNote Env.Combined",
 	"has only other fields":               "Declaration.Identity Declaration.Bot Bot.Envs Bot.HasDefaults",

@@ -19,16 +19,16 @@ type Workspace struct {
 
 // Project is a workspace project: the top directory, or an entry of kind chant.
 type Project struct {
-	Member     string // "" for the root
-	Dir        string // relative to the workspace, "." for the root
-	Config     *Config
-	Components []*Component
-	Roots      map[string]Root // of the config and of inline dir steps
+	ProjectName string // "" for the root
+	Dir         string // relative to the workspace, "." for the root
+	Config      *Config
+	Components  []*Component
+	Roots       map[string]Root // of the config and of inline dir steps
 }
 
 // NewProject gathers a project; config may be nil. Call Validate before use.
-func NewProject(member, dir string, config *Config, components []*Component) Project {
-	p := Project{Member: member, Dir: dir, Config: config, Components: slices.Clone(components), Roots: explicitRoots(config, components)}
+func NewProject(projectName, dir string, config *Config, components []*Component) Project {
+	p := Project{ProjectName: projectName, Dir: dir, Config: config, Components: slices.Clone(components), Roots: explicitRoots(config, components)}
 	p.addPlainComponents()
 	p.placeComponents()
 	p.orderComponents()
@@ -60,12 +60,12 @@ func (s Step) inlineRoot() (Root, bool) {
 	return Root{Name: name, Dir: path.Clean(dir.Text), File: s.File, Line: dir.Line}, true
 }
 
-// MemberOf returns the deepest workspace project whose directory contains a path. It reports false if only the top
+// ProjectOf returns the deepest workspace project whose directory contains a path. It reports false if only the top
 // directory does.
-func (d *Declaration) MemberOf(file string) (WorkspaceMember, bool) {
-	var owner WorkspaceMember
+func (d *Declaration) ProjectOf(file string) (WorkspaceProject, bool) {
+	var owner WorkspaceProject
 	found := false
-	for _, m := range d.Members {
+	for _, m := range d.ListedProjects {
 		if m.Dir != "." && inside(path.Clean(file), m.Dir) && (!found || len(m.Dir) > len(owner.Dir)) {
 			owner, found = m, true
 		}

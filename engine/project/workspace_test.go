@@ -163,11 +163,11 @@ func TestAComponentIsTouchedByItsFileAndItsConfig(t *testing.T) {
 	}
 }
 
-func TestTheDeepestMemberOwnsAPath(t *testing.T) {
+func TestTheDeepestProjectOwnsAPath(t *testing.T) {
 	t.Parallel()
 	d := declare(t, with(`"members":[{"name":"root","dir":".","kind":"chant"},{"name":"a","dir":"infra/a","kind":"chant"},{"name":"ab","dir":"infra/ab","kind":"chant"}]`))
 	for file, want := range map[string]string{"infra/a/x.tf": "a", "infra/a": "a", "infra/ab/x": "ab", "infra/abc/x": "", "x": "", "infra": ""} {
-		if m, _ := d.MemberOf(file); m.Name != want {
+		if m, _ := d.ProjectOf(file); m.Name != want {
 			t.Errorf("%s belongs to %q, want %q", file, m.Name, want)
 		}
 	}

@@ -149,7 +149,7 @@ func (p Pull) Names(command, gate report.Line) bool {
 	if command.Op == "" {
 		return true
 	}
-	afterMerge := p.Merged && p.isOwn(command.Op) && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
+	afterMerge := p.Merged && p.isOwn(command.Op) && project.ProjectOfOp(command.Op) == project.ProjectOfOp(gate.Op)
 	namesOp := command.Op == gate.Op || afterMerge
 	return command.Gate == gate.Gate && namesOp
 }
@@ -158,7 +158,7 @@ func (p Pull) Names(command, gate report.Line) bool {
 // unrelated merge asks again under a new op, and a copied approve line should still work then.
 func samePlanOfOtherCommit(command, gate report.Line) bool {
 	green := strings.HasPrefix(command.Op, "green-") && strings.HasPrefix(gate.Op, "green-")
-	sameGate := command.Gate == gate.Gate && project.MemberOfOp(command.Op) == project.MemberOfOp(gate.Op)
+	sameGate := command.Gate == gate.Gate && project.ProjectOfOp(command.Op) == project.ProjectOfOp(gate.Op)
 	if !green || !sameGate || project.DriftOf(gate.Gate) != 0 {
 		return false
 	}

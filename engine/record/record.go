@@ -29,7 +29,7 @@ type Merge struct {
 	Op      string        `json:"op"`
 	Gate    string        `json:"gate"`
 	Env     string        `json:"env"`
-	Member  string        `json:"member,omitempty"`
+	Project string        `json:"member,omitempty"`
 	Digest  digest.Digest `json:"digest"` // plan of the merge commit; "" when nothing was planned
 	Status  string        `json:"status"` // of that plan's report
 	// Message says why there is no plan, where Status is plan-failed.

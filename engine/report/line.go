@@ -17,11 +17,11 @@ type Line struct {
 	Sources string
 
 	// The remaining fields appear only in the shell form of the line; see [Line.Command].
-	Env, Member string
-	Head, Base  string
-	From        string // directory of the plan's report
-	Sign        bool
-	Approver    string // "<you>" if empty
+	Env, Project string
+	Head, Base   string
+	From         string // directory of the plan's report
+	Sign         bool
+	Approver     string // "<you>" if empty
 }
 
 // Line returns the approve line for the report's own digest.
@@ -51,7 +51,7 @@ func (l Line) Command() string {
 		subject = flag("env", l.Env) + l.plan()
 	}
 	line := "chant approve " + l.Op + " " + l.Gate + subject +
-		flag("member", l.Member) + flag("head", l.Head) + flag("base", l.Base) + flag("from", shellWord(l.From))
+		flag("member", l.Project) + flag("head", l.Head) + flag("base", l.Base) + flag("from", shellWord(l.From))
 	if l.Sign {
 		line += " --sign"
 	}

@@ -62,7 +62,7 @@ type Report struct {
 	Stage     Stage               `json:"stage"`
 	PR        *int                `json:"pr"` // null on a green apply and when no pull request was found
 	Env       string              `json:"env"`
-	Member    string              `json:"member,omitempty"` // workspace member, "" for the root project
+	Project   string              `json:"member,omitempty"` // "" for the top-level project
 	Base      string              `json:"base"`             // full sha: merge base (plan) or last applied commit (green)
 	Head      string              `json:"head"`             // full sha: pull request head, or the commit applied
 	Op        string              `json:"op"`

@@ -47,7 +47,7 @@ func full(t *testing.T) Report {
 		t.Fatal(err)
 	}
 	pr, approved := 12, plan(t, "c")
-	r.PR, r.Env, r.Member, r.Base, r.Head, r.Op, r.Gate = &pr, "prod", "estate", strings.Repeat("1", 40), strings.Repeat("2", 40), "pr-12", "pr-apply"
+	r.PR, r.Env, r.Project, r.Base, r.Head, r.Op, r.Gate = &pr, "prod", "estate", strings.Repeat("1", 40), strings.Repeat("2", 40), "pr-12", "pr-apply"
 	r.Status, r.Refusal, r.Message = Refused, PlanChanged, "The plan changed"
 	r.Approval = Approval{Status: Changed, Approved: &approved}
 	r.Selection = graph.Selection{Changed: []string{"network"}, Dependents: []string{"app"}, Unclaimed: []string{}, Indeterminate: []string{}, Waves: [][]string{{"network"}, {"app"}}}

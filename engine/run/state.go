@@ -38,12 +38,12 @@ func (s Status) bad() bool { return s == Failed || s == Unknown || s == Blocked 
 
 // State is one apply. Change it only through its methods.
 type State struct {
-	Commit string        `json:"commit"`
-	Base   string        `json:"base"`
-	Env    string        `json:"env"`
-	Member string        `json:"member,omitempty"` // workspace member
-	Digest digest.Digest `json:"digest"`           // of the document whose plans are applied
-	Via    string        `json:"via"`              // merges, gate or nothing: under what it was allowed
+	Commit  string        `json:"commit"`
+	Base    string        `json:"base"`
+	Env     string        `json:"env"`
+	Project string        `json:"member,omitempty"`
+	Digest  digest.Digest `json:"digest"` // of the document whose plans are applied
+	Via     string        `json:"via"`    // merges, gate or nothing: under what it was allowed
 
 	Waves     [][]string          `json:"waves"`     // component names, dependency order
 	DependsOn map[string][]string `json:"dependsOn"` // component to the components of this run it reads or follows
@@ -115,10 +115,10 @@ type Unit struct {
 
 // Config is what an apply is made of.
 type Config struct {
-	Commit, Base, Env, Member string
-	Digest                    digest.Digest
-	Via                       string
-	Waves                     [][]string
+	Commit, Base, Env, Project string
+	Digest                     digest.Digest
+	Via                        string
+	Waves                      [][]string
 	// DependsOn may name components outside the run; those count as satisfied.
 	DependsOn map[string][]string
 	// Units in step order within each component. Every component of Waves has
@@ -135,7 +135,7 @@ type Config struct {
 // wave nor in the same group.
 func New(c Config) (State, error) {
 	s := State{
-		Commit: c.Commit, Base: c.Base, Env: c.Env, Member: c.Member, Digest: c.Digest, Via: c.Via,
+		Commit: c.Commit, Base: c.Base, Env: c.Env, Project: c.Project, Digest: c.Digest, Via: c.Via,
 		Waves: c.Waves, DependsOn: make(map[string][]string), Members: make(map[string]*MemberState), Independent: c.Links != nil,
 	}
 	wave := make(map[string]int)

@@ -62,7 +62,7 @@ func rootsOf(env project.Env, projects []project.Project) []Root {
 			}
 			for _, step := range c.Steps() {
 				if name := c.MemberOf(step); step.Gate == nil {
-					roots = append(roots, Root{Name: strings.TrimPrefix(p.Member+"/", "/") + name, Dir: locations[name].Dir})
+					roots = append(roots, Root{Name: strings.TrimPrefix(p.ProjectName+"/", "/") + name, Dir: locations[name].Dir})
 				}
 			}
 		}

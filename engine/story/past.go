@@ -253,7 +253,7 @@ func (p Past) stillApproved(c record.ResourceChange) bool {
 
 // Result returns the story of a merge that an apply at a commit has finished, from the ledger alone.
 func (p Past) Result(commit string) Story {
-	r := report.Report{Stage: report.Apply, Env: p.Merge.Env, Member: p.Merge.Member, Head: commit, ChangeSet: &changeset.Document{}}
+	r := report.Report{Stage: report.Apply, Env: p.Merge.Env, Project: p.Merge.Project, Head: commit, ChangeSet: &changeset.Document{}}
 	return p.finish(r, false, nothingPending)
 }
 

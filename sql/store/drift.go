@@ -25,7 +25,7 @@ func NewDriftChecks(d *DB) DriftChecks { return DriftChecks{d} }
 // Put replaces an environment's check.
 func (DriftChecks) Put(ctx context.Context, on Conn, c DriftCheck) error {
 	err := new(db.Queries).PutDriftCheck(ctx, on, db.PutDriftCheckParams{
-		RepoKey: c.RepoKey, Env: c.Env, Member: c.Member, CheckedAt: millis(c.CheckedAt), Result: c.Result,
+		RepoKey: c.RepoKey, Env: c.Env, Member: c.Project, CheckedAt: millis(c.CheckedAt), Result: c.Result,
 	})
 	if err != nil {
 		return fmt.Errorf("storing the drift check of %s: %w", c.Env, err)
@@ -50,7 +50,7 @@ func driftChecks(rows []db.DriftCheck, err error) ([]DriftCheck, error) {
 	checks := make([]DriftCheck, len(rows))
 	for i, r := range rows {
 		checks[i] = DriftCheck{
-			RunTarget: RunTarget{RepoKey: r.RepoKey, Env: r.Env, Member: r.Member},
+			RunTarget: RunTarget{RepoKey: r.RepoKey, Env: r.Env, Project: r.Member},
 			CheckedAt: time.UnixMilli(r.CheckedAt).UTC(), Result: r.Result,
 		}
 	}
@@ -59,7 +59,7 @@ func driftChecks(rows []db.DriftCheck, err error) ([]DriftCheck, error) {
 
 // Delete removes an environment's check.
 func (DriftChecks) Delete(ctx context.Context, on Conn, t RunTarget) error {
-	if err := new(db.Queries).DeleteDriftCheck(ctx, on, db.DeleteDriftCheckParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member}); err != nil {
+	if err := new(db.Queries).DeleteDriftCheck(ctx, on, db.DeleteDriftCheckParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Project}); err != nil {
 		return fmt.Errorf("deleting the drift check of %s: %w", t.Env, err)
 	}
 	return nil

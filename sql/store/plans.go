@@ -13,9 +13,9 @@ import (
 // PlanTarget is what a plan is looked up by. It has no base tip, because a plan still counts after the base branch has
 // moved.
 type PlanTarget struct {
-	RepoKey, Env, Member string
-	Number               int
-	Head, BaseBranch     string
+	RepoKey, Env, Project string
+	Number                int
+	Head, BaseBranch      string
 }
 
 // PlanKey tells plans apart. The pull request's number is part of it, since two
@@ -47,7 +47,7 @@ func NewPlans(d *DB) Plans { return Plans{d} }
 func (s Plans) Add(ctx context.Context, tx *sql.Tx, p Plan) (int64, error) {
 	for {
 		made, err := new(db.Queries).InsertPlan(ctx, tx, db.InsertPlanParams{
-			RepoKey: p.RepoKey, Env: p.Env, Member: p.Member, Number: int64(p.Number),
+			RepoKey: p.RepoKey, Env: p.Env, Member: p.Project, Number: int64(p.Number),
 			Head: p.Head, BaseBranch: p.BaseBranch, BaseTip: p.BaseTip,
 			Tree: p.Tree, Digest: p.Digest.String(), CreatedAt: millis(p.At),
 			Document: blob(p.Document), Report: blob(p.Report), Sources: blob(p.Sources),
@@ -96,7 +96,7 @@ func (s Plans) Before(ctx context.Context, repoKey string, number int, baseBranc
 // Newest returns the newest plan of a head for any base branch, or ErrNotFound.
 func (s Plans) Newest(ctx context.Context, t PlanTarget) (Plan, error) {
 	row, err := new(db.Queries).NewestPlanOfHead(ctx, s.db.Read, db.NewestPlanOfHeadParams{
-		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Number: int64(t.Number), Head: t.Head,
+		RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, Number: int64(t.Number), Head: t.Head,
 	})
 	if err != nil {
 		return Plan{}, notFound(err, "looking for the plan of %s", t.Head)
@@ -108,7 +108,7 @@ func (s Plans) Newest(ctx context.Context, t PlanTarget) (Plan, error) {
 // target's head and base branch.
 func (s Plans) Earlier(ctx context.Context, t PlanTarget, but digest.Digest, limit int) ([]int64, error) {
 	ids, err := new(db.Queries).EarlierPlans(ctx, s.db.Read, db.EarlierPlansParams{
-		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Number: int64(t.Number), Digest: but.String(), Limit: clampLimit(limit),
+		RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, Number: int64(t.Number), Digest: but.String(), Limit: clampLimit(limit),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("listing earlier plans of pull request %d: %w", t.Number, err)
@@ -121,7 +121,7 @@ func plan(row db.Plan) (Plan, error) {
 		ID: row.ID,
 		PlanKey: PlanKey{
 			PlanTarget: PlanTarget{
-				RepoKey: row.RepoKey, Env: row.Env, Member: row.Member, Number: int(row.Number),
+				RepoKey: row.RepoKey, Env: row.Env, Project: row.Member, Number: int(row.Number),
 				Head: row.Head, BaseBranch: row.BaseBranch,
 			},
 			BaseTip: row.BaseTip,

@@ -76,12 +76,12 @@ func TestTheNewestFinishedPlanOfAHeadCounts(t *testing.T) {
 		with(nil)
 		staging := with(func(k *store.PlanKey) { k.Env = "staging" })
 		moved := with(func(k *store.PlanKey) { k.BaseTip = "b2" })
-		member := with(func(k *store.PlanKey) { k.Member = "net" })
+		otherProject := with(func(k *store.PlanKey) { k.Project = "net" })
 		with(func(k *store.PlanKey) { k.Head = "h2" })
 		with(func(k *store.PlanKey) { k.Number = 8 })
 		with(func(k *store.PlanKey) { k.RepoKey = "github:github.com/43" })
 		next := with(func(k *store.PlanKey) { k.BaseBranch = "next" })
-		want := []int64{staging, moved, member}
+		want := []int64{staging, moved, otherProject}
 		if diff := cmp.Diff(want, must[[]int64](t)(s.OfHead(t.Context(), repoKey, 7, "h1", "main"))); diff != "" {
 			t.Errorf("plans of the head (-want +got):\n%s", diff)
 		}

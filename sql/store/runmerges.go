@@ -11,7 +11,7 @@ import (
 func (s Runs) Carries(ctx context.Context, on Conn, t RunTarget, id int64, merges []string) error {
 	for _, commit := range merges {
 		err := new(db.Queries).CarryMerge(ctx, on, db.CarryMergeParams{
-			RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: commit, RunID: id,
+			RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, CommitSha: commit, RunID: id,
 		})
 		if err != nil {
 			return fmt.Errorf("noting that run %d carries %s: %w", id, commit, err)
@@ -23,7 +23,7 @@ func (s Runs) Carries(ctx context.Context, on Conn, t RunTarget, id int64, merge
 // Carrying returns the newest run of a target that includes a merge commit, or ErrNotFound.
 func (s Runs) Carrying(ctx context.Context, t RunTarget, merge string) (Run, error) {
 	row, err := new(db.Queries).RunCarrying(ctx, s.db.Read, db.RunCarryingParams{
-		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: merge,
+		RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, CommitSha: merge,
 	})
 	return run(row, err)
 }
@@ -45,7 +45,7 @@ func (s Runs) InStatus(ctx context.Context, status string) ([]Run, error) {
 
 // IDsInStatus lists the runs of a target that have a status, oldest first.
 func (s Runs) IDsInStatus(ctx context.Context, t RunTarget, status string) ([]int64, error) {
-	ids, err := new(db.Queries).RunIDsInStatus(ctx, s.db.Read, db.RunIDsInStatusParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, Status: status})
+	ids, err := new(db.Queries).RunIDsInStatus(ctx, s.db.Read, db.RunIDsInStatusParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, Status: status})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs of %s that are %s: %w", t.Env, status, err)
 	}
@@ -54,7 +54,7 @@ func (s Runs) IDsInStatus(ctx context.Context, t RunTarget, status string) ([]in
 
 // IDsAt lists the runs of a target at a commit, oldest first.
 func (s Runs) IDsAt(ctx context.Context, t RunTarget, commit string) ([]int64, error) {
-	ids, err := new(db.Queries).RunIDsAt(ctx, s.db.Read, db.RunIDsAtParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: commit})
+	ids, err := new(db.Queries).RunIDsAt(ctx, s.db.Read, db.RunIDsAtParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, CommitSha: commit})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs of %s: %w", commit, err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // RunTarget is the repository, environment and workspace project of an apply.
 type RunTarget struct {
-	RepoKey, Env, Member string
+	RepoKey, Env, Project string
 }
 
 // RunState is a run's progress, as the caller encodes it. State is all of it. Lists read only Summary.
@@ -57,7 +57,7 @@ func NewRuns(d *DB) Runs { return Runs{d} }
 // Create stores a new run and returns its ID.
 func (s Runs) Create(ctx context.Context, on Conn, t RunTarget, commit string, state RunState, at time.Time) (int64, error) {
 	id, err := new(db.Queries).InsertRun(ctx, on, db.InsertRunParams{
-		RepoKey: t.RepoKey, Env: t.Env, Member: t.Member, CommitSha: commit, Status: state.Status, Summary: state.Summary, State: blob(state.State), CreatedAt: millis(at),
+		RepoKey: t.RepoKey, Env: t.Env, Member: t.Project, CommitSha: commit, Status: state.Status, Summary: state.Summary, State: blob(state.State), CreatedAt: millis(at),
 	})
 	if err != nil {
 		return 0, fmt.Errorf("storing a run of %s: %w", commit, err)
@@ -91,7 +91,7 @@ func (s Runs) Get(ctx context.Context, id int64) (Run, error) {
 
 // Newest returns the newest run of a target, or ErrNotFound.
 func (s Runs) Newest(ctx context.Context, t RunTarget) (Run, error) {
-	row, err := new(db.Queries).NewestRun(ctx, s.db.Read, db.NewestRunParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Member})
+	row, err := new(db.Queries).NewestRun(ctx, s.db.Read, db.NewestRunParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Project})
 	return run(row, err)
 }
 
@@ -123,7 +123,7 @@ func (s Runs) List(ctx context.Context, before int64, limit int) ([]ListedRun, e
 
 // Recent lists the newest 1,000 runs of a target, newest first.
 func (s Runs) Recent(ctx context.Context, t RunTarget) ([]ListedRun, error) {
-	recent, err := new(db.Queries).RecentRuns(ctx, s.db.Read, db.RecentRunsParams(t))
+	recent, err := new(db.Queries).RecentRuns(ctx, s.db.Read, db.RecentRunsParams{RepoKey: t.RepoKey, Env: t.Env, Member: t.Project})
 	rows := make([]db.ListRunsRow, len(recent))
 	for i, row := range recent {
 		rows[i] = db.ListRunsRow(row)
@@ -150,7 +150,7 @@ func (s Runs) LastApplied(ctx context.Context) (map[RunTarget]Run, error) {
 	}
 	out := make(map[RunTarget]Run, len(rows))
 	for _, row := range rows {
-		target := RunTarget{RepoKey: row.RepoKey, Env: row.Env, Member: row.Member}
+		target := RunTarget{RepoKey: row.RepoKey, Env: row.Env, Project: row.Member}
 		out[target] = Run{ID: row.ID, RunTarget: target, Commit: row.CommitSha, Updated: fromMillis(row.UpdatedAt)}
 	}
 	return out, nil
@@ -164,7 +164,7 @@ func (s Runs) LastWithPulls(ctx context.Context) (map[RunTarget]string, error) {
 	}
 	out := make(map[RunTarget]string, len(rows))
 	for _, row := range rows {
-		out[RunTarget{RepoKey: row.RepoKey, Env: row.Env, Member: row.Member}] = row.Summary
+		out[RunTarget{RepoKey: row.RepoKey, Env: row.Env, Project: row.Member}] = row.Summary
 	}
 	return out, nil
 }
@@ -226,7 +226,7 @@ func run(row db.Run, err error) (Run, error) {
 	}
 	return Run{
 		ID:        row.ID,
-		RunTarget: RunTarget{RepoKey: row.RepoKey, Env: row.Env, Member: row.Member},
+		RunTarget: RunTarget{RepoKey: row.RepoKey, Env: row.Env, Project: row.Member},
 		RunState:  RunState{Status: row.Status, Summary: row.Summary, State: row.State},
 		Commit:    row.CommitSha, Saves: row.Saves,
 		Created: fromMillis(row.CreatedAt), Updated: fromMillis(row.UpdatedAt),

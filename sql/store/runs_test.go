@@ -58,7 +58,7 @@ func TestAListOfRunsBringsWhatItsRowsShow(t *testing.T) {
 		}
 		var all []store.ListedRun // newest first
 		for i, target := range []store.RunTarget{
-			{RepoKey: known.Key(), Env: "prod"}, {RepoKey: known.Key(), Env: "prod"}, {RepoKey: known.Key(), Env: "prod", Member: "m"}, {RepoKey: "gone", Env: "prod"},
+			{RepoKey: known.Key(), Env: "prod"}, {RepoKey: known.Key(), Env: "prod"}, {RepoKey: known.Key(), Env: "prod", Project: "m"}, {RepoKey: "gone", Env: "prod"},
 		} {
 			state := store.RunState{Status: "ended", Summary: strconv.Itoa(i), State: []byte("{}")}
 			one := store.ListedRun{Run: store.Run{RunTarget: target, Commit: "c", RunState: state, Created: at(int64(i)), Updated: at(int64(i))}}

@@ -19,7 +19,7 @@ type GateAnswer struct {
 	Op         string        `json:"op"`
 	Gate       string        `json:"gate"`
 	Env        string        `json:"env"`
-	Member     string        `json:"member,omitempty"` // the workspace project
+	Project    string        `json:"member,omitempty"`
 	Digest     digest.Digest `json:"digest"`
 	Sources    string        `json:"sources,omitempty"` // hash of the plan's sources and evidence
 	Approved   bool          `json:"approved"`
@@ -49,7 +49,7 @@ func WithPlan(a GateAnswer, plan cover.Side) GateAnswer {
 // Offer returns the `chant approve` command for a closed gate, with the highlights of its plan. from is the directory that
 // has the plan's files, or "".
 func Offer(a GateAnswer, from string) note.Offer {
-	line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources, Env: a.Env, Member: a.Member, From: from, Sign: a.SignFlags != ""}
+	line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources, Env: a.Env, Project: a.Project, From: from, Sign: a.SignFlags != ""}
 	return note.NewOffer(line, AskedOf(*cmp.Or(a.plan, &cover.Side{})))
 }
 
@@ -71,7 +71,7 @@ func (q Question) Answer(ctx context.Context) (GateAnswer, error) {
 // AnswerOf converts the outcome of a question.
 func AnswerOf(q Question, out Outcome) GateAnswer {
 	a := GateAnswer{
-		Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule),
+		Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Project: q.Project, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule),
 		Approved: out.Open, ApprovedBy: out.ApprovedBy(), Warning: out.Warning,
 	}
 	if q.Plan != nil {

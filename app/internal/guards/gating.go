@@ -135,7 +135,7 @@ func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate
 
 // ReadPeople is like ReadFacts, but uses the gate records in f.Lines and does not read them from the ledger.
 func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
-	f.SignedWith = func(r gate.Record) string { return VerifySignature(r, project.MemberOfPrefix(prefix)) }
+	f.SignedWith = func(r gate.Record) string { return VerifySignature(r, project.ProjectOfPrefix(prefix)) }
 	if who == nil {
 		if len(q.Rule.Central) > 0 {
 			f.Confirmed = func(gate.Record) bool { return true }
@@ -147,7 +147,7 @@ func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
 	}
 	if err == nil {
-		f.Confirmed, err = repository.ReadConfirmed(ctx, who, q.Rule, project.MemberOfPrefix(prefix), gate.Candidates(q, f))
+		f.Confirmed, err = repository.ReadConfirmed(ctx, who, q.Rule, project.ProjectOfPrefix(prefix), gate.Candidates(q, f))
 	}
 	if err != nil {
 		return gate.Facts{}, err

@@ -13,7 +13,7 @@ import (
 type ManualGates struct {
 	*stage.Stage
 	Site    *repository.Site
-	Member  string
+	Project string
 	Policy  Policy
 	Binds   *project.Declaration  // the trusted declaration
 	Authors applygates.Deployment // needed under the review rule
@@ -35,7 +35,7 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	review := m.review()
 	who := m.Site.Approvers(p.Env, review)
 	repository.WithoutOwners(who)
-	return Question{Site: m.Site, Member: m.Member, Query: q, Approvers: who, Description: description, review: review, unknownAuthors: m.Authors.Unknown}
+	return Question{Site: m.Site, Project: m.Project, Query: q, Approvers: who, Description: description, review: review, unknownAuthors: m.Authors.Unknown}
 }
 
 // review returns the review rule for some roots, or for all. It is nil if the rule is off.

@@ -82,7 +82,7 @@ func needsOf(snap *ledger.Snapshot, prefix string, r gate.Record, rules []projec
 
 // readOwners adds the gate's needs to f, and reads the teams of everyone who may meet one.
 func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known []gate.Plan) (gate.Facts, error) {
-	rules, asked, err := repository.OwnerRules(ctx, who, snap, project.MemberOfPrefix(prefix))
+	rules, asked, err := repository.OwnerRules(ctx, who, snap, project.ProjectOfPrefix(prefix))
 	if err != nil || !asked {
 		return f, err
 	}

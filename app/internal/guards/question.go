@@ -18,7 +18,7 @@ import (
 // Question asks whether one gate is open for the plan with one digest.
 type Question struct {
 	Site        *repository.Site
-	Member      string // the workspace project
+	Project     string
 	Query       gate.Query
 	Approvers   *repository.Approvers
 	Timeout     time.Duration
@@ -115,7 +115,7 @@ func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
 
 // decide stores the gate's outcome in out. It returns the ledger files to write, which record that the plan is waiting.
 func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcome) ([]ledger.File, error) {
-	prefix := project.LedgerPrefix(q.Member)
+	prefix := project.LedgerPrefix(q.Project)
 	if q.Optional {
 		return waitingFiles(snap, prefix, q.Query, gate.Verdict{}, q.Plan)
 	}
@@ -157,7 +157,7 @@ func (q Question) coveredByEarlier(ctx context.Context) (closed Outcome, _ error
 	if len(q.Members) == 0 {
 		return closed, nil
 	}
-	prefix := project.LedgerPrefix(q.Member)
+	prefix := project.LedgerPrefix(q.Project)
 	snap, err := q.Site.Ledger.Snapshot(ctx)
 	if err != nil {
 		return closed, err

@@ -15,7 +15,7 @@ func (q Question) beforeRefresh(ctx context.Context, snap *ledger.Snapshot, now 
 	if q.Plan == nil || now.Code != gate.CodeOtherDigest || now.Basis == nil {
 		return closed, nil
 	}
-	prefix := project.LedgerPrefix(q.Member)
+	prefix := project.LedgerPrefix(q.Project)
 	approved, err := SideUnder(q.Query.Rule, snap, prefix, *now.Basis)
 	if err != nil || !cover.Refreshed(approved, q.Plan.Side) {
 		return closed, err
@@ -32,7 +32,7 @@ func (q Question) beforeRefresh(ctx context.Context, snap *ledger.Snapshot, now 
 
 // StillOpen checks on a snapshot of the ledger that a gate which opened is still open. It writes nothing.
 func (q Question) StillOpen(ctx context.Context, snap *ledger.Snapshot) (bool, error) {
-	v, err := DecideGate(ctx, snap, project.LedgerPrefix(q.Member), q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
+	v, err := DecideGate(ctx, snap, project.LedgerPrefix(q.Project), q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
 	if err != nil || v.Open {
 		return v.Open, err
 	}

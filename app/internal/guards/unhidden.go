@@ -35,7 +35,7 @@ func (q Question) beforeHiding(ctx context.Context, snap *ledger.Snapshot) (clos
 		return closed, nil
 	}
 	plan.Side = side
-	v, err := DecideGate(ctx, snap, project.LedgerPrefix(q.Member), query, q.Approvers, gate.Facts{Plan: &plan})
+	v, err := DecideGate(ctx, snap, project.LedgerPrefix(q.Project), query, q.Approvers, gate.Facts{Plan: &plan})
 	if err != nil || !v.Open {
 		return closed, err
 	}

@@ -16,8 +16,8 @@ import (
 
 // UnlockedGroup describes a released lock.
 type UnlockedGroup struct {
-	Env, Member string // Member is the workspace project
-	Group       record.OpenGroup
+	Env, Project string
+	Group        record.OpenGroup
 }
 
 // UnlockGroup releases a lock and invalidates its journal or unpushed state. The user asserts that the
@@ -35,9 +35,9 @@ func UnlockGroup(ctx context.Context, st *stage.Stage, site *repository.Site, lo
 	if !ok {
 		return UnlockedGroup{}, noSuchLock(lockID)
 	}
-	err = st.WithLease(ctx, site, found.Env, found.Member, func(*lease.Lease) error {
+	err = st.WithLease(ctx, site, found.Env, found.Project, func(*lease.Lease) error {
 		was := false
-		err := StateLocksOf(st, site, found.Member, found.Env).Update(ctx, "Group unlocked", func(groups *record.Groups) bool {
+		err := StateLocksOf(st, site, found.Project, found.Env).Update(ctx, "Group unlocked", func(groups *record.Groups) bool {
 			was = groups.Release(lockID, by, gate.Timestamp(st.Now()), url)
 			return was
 		})
@@ -72,7 +72,7 @@ func findLock(snap *ledger.Snapshot, prefix, projectName, lockID string) (Unlock
 		}
 		for _, o := range groups.Open {
 			if o.ID == lockID {
-				return UnlockedGroup{Env: groups.Env, Member: projectName, Group: o}, true, nil
+				return UnlockedGroup{Env: groups.Env, Project: projectName, Group: o}, true, nil
 			}
 		}
 	}

@@ -32,7 +32,7 @@ func TestUnlockSkipsUnreadableRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	found, ok, err := findLock(snap, "", "", "0123456789ab")
-	if err != nil || !ok || found.Env != "staging" || found.Member != "web" {
+	if err != nil || !ok || found.Env != "staging" || found.Project != "web" {
 		t.Errorf("found %+v, %v, %v", found, ok, err)
 	}
 	_, ok, err = findLock(snap, "", "", "0123456789ff")

@@ -132,7 +132,7 @@ func WaitingGates(snap *ledger.Snapshot, prefix string, lines []gate.Record, now
 	for _, r := range gate.Waiting(slices.DeleteFunc(slices.Clone(lines), gate.Record.IsResolution), now) {
 		line := report.Line{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Env: r.Environment, Sign: r.Signed}
 		if !project.OfChange(r.Op) {
-			line.Member = project.MemberOfPrefix(prefix)
+			line.Project = project.ProjectOfPrefix(prefix)
 		}
 		plan, err := CurrentPlan(snap, prefix, r)
 		if err != nil {

@@ -109,7 +109,7 @@ type blockingMerge struct {
 func (f Facts) blockingMerge(m Merge, e Earlier) (_ blockingMerge, found bool) {
 	var all []blockingMerge
 	for _, commit := range append([]string{e.Rewrite}, e.Commits...) {
-		i := slices.IndexFunc(f.Merges, func(other Merge) bool { return other.Place == Place{e.Env, m.Member} && other.Commit == commit })
+		i := slices.IndexFunc(f.Merges, func(other Merge) bool { return other.Place == Place{e.Env, m.Project} && other.Commit == commit })
 		if i < 0 {
 			continue
 		}
@@ -133,7 +133,7 @@ func (f Facts) blockingMerge(m Merge, e Earlier) (_ blockingMerge, found bool) {
 	if len(all) > 0 || len(e.Commits) == 0 || e.Whole == nil {
 		return blockingMerge{}, false
 	}
-	run := Merge{Place: Place{e.Env, m.Member}, Commit: e.Whole.Report.Head}
+	run := Merge{Place: Place{e.Env, m.Project}, Commit: e.Whole.Report.Head}
 	return blockingMerge{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
 }
 

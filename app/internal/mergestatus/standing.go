@@ -17,10 +17,10 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// Place is an environment of a workspace project. Member names the project.
+// Place is an environment of a workspace project.
 type Place struct {
-	Env    string `json:"env"`
-	Member string `json:"member,omitempty"`
+	Env     string `json:"env"`
+	Project string `json:"member,omitempty"`
 }
 
 // State says how far a merge is in a place.

@@ -152,16 +152,16 @@ func (s *Site) heldOnBranch(ctx context.Context, b Bound, branch string) (all []
 	if err != nil {
 		return nil, err
 	}
-	for _, member := range b.members {
+	for _, projectName := range b.projectNames {
 		envs := b.EnvsOf(branch, "")
 		if !b.HasEnvs() {
-			envs, err = defaultEnvs(snap, b, member)
+			envs, err = defaultEnvs(snap, b, projectName)
 			if err != nil {
 				return nil, err
 			}
 		}
 		for _, env := range envs {
-			held, err := HeldDeclarations(ctx, s, snap, env, member)
+			held, err := HeldDeclarations(ctx, s, snap, env, projectName)
 			if err != nil {
 				return nil, err
 			}
@@ -173,8 +173,8 @@ func (s *Site) heldOnBranch(ctx context.Context, b Bound, branch string) (all []
 
 // defaultEnvs returns the default environment once for each name that has merge records, because each host can name it
 // differently.
-func defaultEnvs(snap *ledger.Snapshot, b Bound, member string) (envs []project.Env, _ error) {
-	dirs, err := snap.List(project.LedgerPrefix(member) + "_merges")
+func defaultEnvs(snap *ledger.Snapshot, b Bound, projectName string) (envs []project.Env, _ error) {
+	dirs, err := snap.List(project.LedgerPrefix(projectName) + "_merges")
 	for _, dir := range dirs {
 		if name, err := url.PathUnescape(path.Base(dir)); err == nil {
 			envs = append(envs, b.Envs(name)...)

@@ -37,13 +37,13 @@ func Unpacked(dir string, w *project.Workspace) *Checkout {
 }
 
 // FindProject returns the workspace project with a name.
-func FindProject(w *project.Workspace, member string) (project.Project, error) {
+func FindProject(w *project.Workspace, projectName string) (project.Project, error) {
 	for _, p := range w.Projects {
-		if p.Member == member {
+		if p.ProjectName == projectName {
 			return p, nil
 		}
 	}
-	return project.Project{}, Refusef("workspace member %q is not declared at this commit", member)
+	return project.Project{}, Refusef("workspace member %q is not declared at this commit", projectName)
 }
 
 // Checkout writes the files of commit under dir and reads the workspace.

@@ -20,25 +20,25 @@ import (
 
 // Confirm seals an approval that the server has just read from the forge, or from a user who has signed in there.
 // Other hosts return it unchanged.
-func Confirm(s *Client, member string, r gate.Record) gate.Record {
-	r.Confirmation = confirmation(s.server.Key, member, r)
+func Confirm(s *Client, projectName string, r gate.Record) gate.Record {
+	r.Confirmation = confirmation(s.server.Key, projectName, r)
 	return r
 }
 
-func confirmation(key []byte, member string, r gate.Record) string {
+func confirmation(key []byte, projectName string, r gate.Record) string {
 	if key == nil {
 		return ""
 	}
 	r.Confirmation = ""
 	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte("approval " + member + "\n"))
+	mac.Write([]byte("approval " + projectName + "\n"))
 	mac.Write(r.Line())
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
 // ReadConfirmed returns a function that reports whether the server has itself confirmed an approval or a waiver, for
 // [gate.Facts.Confirmed]. It is nil where a CI job decides the gate, so that the server's comments agree with that job.
-func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
+func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, projectName string, candidates []gate.Record) (func(gate.Record) bool, error) {
 	s := a.site
 	confirmOlder := s.wasAccepted
 	switch {
@@ -48,7 +48,9 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 		return nil, nil
 	}
 	sealed := func(r gate.Record) bool {
-		under := func(key []byte) bool { return hmac.Equal([]byte(r.Confirmation), []byte(confirmation(key, member, r))) }
+		under := func(key []byte) bool {
+			return hmac.Equal([]byte(r.Confirmation), []byte(confirmation(key, projectName, r)))
+		}
 		return r.Confirmation != "" && (under(s.server.Key) || slices.ContainsFunc(s.server.FormerKeys, under))
 	}
 	shown := map[string]bool{}
@@ -56,7 +58,7 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 		if sealed(r) || r.Origin != gate.OriginForge {
 			continue
 		}
-		onForge, err := confirmOlder(ctx, member, r)
+		onForge, err := confirmOlder(ctx, projectName, r)
 		if err != nil {
 			return nil, err
 		}
@@ -67,22 +69,22 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 
 // wasAccepted confirms an unsealed approval from a comment or a review, such as one from before the server lost its
 // database, if the accepted commit of the ledger already had it.
-func (s *Site) wasAccepted(ctx context.Context, member string, r gate.Record) (bool, error) {
+func (s *Site) wasAccepted(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	accepted, known, err := s.Ledger.AcceptedCommit(ctx)
 	if err != nil || !known {
 		return !known, err
 	}
-	return s.hadLine(ctx, accepted, member, r)
+	return s.hadLine(ctx, accepted, projectName, r)
 }
 
 // olderOnForge is wasAccepted under central rules. It confirms only an approval that the pull request still shows. A
 // review does not name its plan, so it confirms no ledger record that was added after the first central rule took effect.
-func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (bool, error) {
+func (s *Site) olderOnForge(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
 	if !ofPull || s.Forge == nil || s.server.Scans == nil {
 		return false, nil
 	}
-	if older, err := s.predatesRules(ctx, member, r); err != nil || !older {
+	if older, err := s.predatesRules(ctx, projectName, r); err != nil || !older {
 		return false, err
 	}
 	if _, id, byReview := r.Review(); byReview {
@@ -104,20 +106,20 @@ func (s *Site) mayBeOf(review forges.Review, head string) bool {
 	return s.Repo.Instance.Kind == engine.GitHub || cmp.Or(review.Commit, head) == head
 }
 
-func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) (bool, error) {
+func (s *Site) predatesRules(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	scan, err := s.server.Scans.Load(ctx)
 	if err != nil || scan == nil || scan.Accepted == "" {
 		return scan == nil, err
 	}
-	return s.hadLine(ctx, scan.Accepted, member, r)
+	return s.hadLine(ctx, scan.Accepted, projectName, r)
 }
 
 // hadLine reports whether a commit of the ledger already had a gate record.
-func (s *Site) hadLine(ctx context.Context, commit, member string, r gate.Record) (bool, error) {
+func (s *Site) hadLine(ctx context.Context, commit, projectName string, r gate.Record) (bool, error) {
 	if commit == "" || lacks(ctx, s, commit+"^{commit}") {
 		return false, nil
 	}
-	data, _, err := s.Clone.ReadFile(ctx, commit, gate.Path(project.LedgerPrefix(member), r.Op))
+	data, _, err := s.Clone.ReadFile(ctx, commit, gate.Path(project.LedgerPrefix(projectName), r.Op))
 	lines, _ := gate.ParseFile(data)
 	return slices.ContainsFunc(lines, func(l gate.Record) bool { return slices.Equal(l.Line(), r.Line()) }), err
 }

@@ -74,12 +74,12 @@ func ReadDeployed(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, er
 }
 
 // EnvOf is ReadEnv on the ledger as the stage first read it.
-func EnvOf(ctx context.Context, client *Client, member, name string) (rootstate.Env, error) {
+func EnvOf(ctx context.Context, client *Client, projectName, name string) (rootstate.Env, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return rootstate.Env{}, err
 	}
-	return ReadEnv(snap, project.LedgerPrefix(member), name)
+	return ReadEnv(snap, project.LedgerPrefix(projectName), name)
 }
 
 // EnvEdit changes the records of an environment, and may return other files to store with them. It runs

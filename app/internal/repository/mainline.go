@@ -27,15 +27,15 @@ type Mainline struct {
 	client *Client
 	// snap is nil for the client's snapshot, which is then read only if the history has a merge commit.
 	snap *ledger.Snapshot
-	// The records of envs in the workspace projects members show where the branch has been. So do tips, which have no
+	// The records of envs in the named projects show where the branch has been. So do tips, which have no
 	// record yet.
-	envs, members, tips []string
+	envs, projectNames, tips []string
 }
 
 // MainlineOf returns the mainline according to an environment's records in the given workspace projects. snap may be
 // nil.
-func MainlineOf(client *Client, snap *ledger.Snapshot, env string, members ...string) Mainline {
-	return Mainline{client: client, snap: snap, envs: []string{env}, members: members}
+func MainlineOf(client *Client, snap *ledger.Snapshot, env string, projectNames ...string) Mainline {
+	return Mainline{client: client, snap: snap, envs: []string{env}, projectNames: projectNames}
 }
 
 // BranchMainline returns the mainline according to the records of all environments of a branch. Green tags use it,
@@ -49,15 +49,15 @@ func BranchMainline(ctx context.Context, client *Client, branch, tip string) (Ma
 	if err := errors.Join(boundErr, err); err != nil {
 		return Mainline{}, err
 	}
-	m := Mainline{client: client, snap: snap, members: b.members}
+	m := Mainline{client: client, snap: snap, projectNames: b.projectNames}
 	if b.HasEnvs() {
 		for _, env := range b.EnvsOf(branch, "") {
 			m.envs = append(m.envs, env.Name)
 		}
 		return m, nil
 	}
-	for _, member := range b.members { // the default environment can have any name
-		names, _ := DeployedEnvs(snap, project.LedgerPrefix(member)) // an apply reports an invalid record
+	for _, projectName := range b.projectNames { // the default environment can have any name
+		names, _ := DeployedEnvs(snap, project.LedgerPrefix(projectName)) // an apply reports an invalid record
 		m.envs = append(m.envs, names...)
 	}
 	return m, nil
@@ -210,7 +210,7 @@ func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (ro
 		return route{}, err
 	}
 	tip := line[0].SHA
-	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
+	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.projectNames, m.tips, tip, stop, m.client.Clone.Shallow())
 	return cachedRoute(fmt.Sprintf("%s %d", key, len(line)), func() (route, error) {
 		turns, err := m.mayTurn(ctx, line, stop)
 		if err != nil || !turns {
@@ -299,8 +299,8 @@ func (m Mainline) mayMark(commits []string) bool {
 	if len(lists.Among(m.tips, commits)) > 0 {
 		return true
 	}
-	for _, member := range m.members {
-		prefix := project.LedgerPrefix(member)
+	for _, projectName := range m.projectNames {
+		prefix := project.LedgerPrefix(projectName)
 		for _, name := range m.envs {
 			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
 			if len(lists.Among(env.Deployments(), commits)) > 0 {
@@ -327,8 +327,8 @@ func (m Mainline) marks() (map[string]lineage.Mark, error) {
 		}
 	}
 	add(lineage.MarkRecorded, m.tips)
-	for _, member := range m.members {
-		prefix := project.LedgerPrefix(member)
+	for _, projectName := range m.projectNames {
+		prefix := project.LedgerPrefix(projectName)
 		for _, name := range m.envs {
 			recorded, recordedErr := commitsWith(m.snap, record.MergePath, prefix, name)
 			applied, err := commitsWith(m.snap, record.AppliesPath, prefix, name)
@@ -346,9 +346,9 @@ func (m Mainline) marks() (map[string]lineage.Mark, error) {
 
 // recordsOf returns the valid merge records of a commit. Invalid ones are reported by the code that needs them.
 func (m Mainline) recordsOf(commit string) (all []record.Merge) {
-	for _, member := range m.members {
+	for _, projectName := range m.projectNames {
 		for _, env := range m.envs {
-			if merge, err := ReadMerge(m.snap, project.LedgerPrefix(member), env, commit); err == nil && merge != nil {
+			if merge, err := ReadMerge(m.snap, project.LedgerPrefix(projectName), env, commit); err == nil && merge != nil {
 				all = append(all, *merge)
 			}
 		}

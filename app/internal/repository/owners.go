@@ -16,11 +16,11 @@ func WithoutOwners(a *Approvers) { a.noOwners = true }
 func SetPlanned(a *Approvers, commit func() (string, error)) { a.planned = commit }
 
 // OwnerRules returns the owner rules and policies of a gate. asked is false after WithoutOwners.
-func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, member string) (_ []project.Rule, asked bool, _ error) {
+func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, projectName string) (_ []project.Rule, asked bool, _ error) {
 	if a.noOwners {
 		return nil, false, nil
 	}
-	rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, member)
+	rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, projectName)
 	commit := ""
 	if err == nil && rules.ByRoot() && a.planned != nil {
 		commit, err = a.planned()
@@ -50,7 +50,7 @@ func ReadOwners(ctx context.Context, a *Approvers, r gate.Record, needs []gate.N
 
 // CheckAct is CheckApprover for an approval or a waiver that is about to be written. It also accepts the users that an
 // owner rule or a policy names. needs are those of the plan's objections, or nil if they are not known.
-func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
+func CheckAct(ctx context.Context, a *Approvers, projectName string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
 	refusal, err := CheckApprover(ctx, a, act.By)
 	if rule := a.rules.Review; rule != nil && act.Waives == "" && rule.MayReview(act.By, refusal.Code) {
 		return gate.Reason{}, err
@@ -66,7 +66,7 @@ func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approva
 		if err != nil {
 			return refusal, err
 		}
-		rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, member)
+		rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, projectName)
 		if needs = []gate.Need{{Owners: rules.Owners()}}; err != nil {
 			return refusal, err
 		}

@@ -30,20 +30,20 @@ func (s *Site) Projects(ctx context.Context, commit string, d *project.Declarati
 type Bound struct {
 	*project.Declaration
 
-	members []string
+	projectNames []string
 }
 
 // NewBound returns a declaration with the given projects.
-func NewBound(d *project.Declaration, members []string) Bound {
-	return Bound{Declaration: d, members: members}
+func NewBound(d *project.Declaration, projectNames []string) Bound {
+	return Bound{Declaration: d, projectNames: projectNames}
 }
 
-// MembersOf returns the names of the workspace projects. That of the top directory is "".
-func MembersOf(b Bound) []string { return b.members }
+// ProjectsOf returns the names of the workspace projects. That of the top directory is "".
+func ProjectsOf(b Bound) []string { return b.projectNames }
 
 // Undeclared returns the Bound of a repository without a declaration, whose only project is its top directory.
 func Undeclared() Bound {
-	return Bound{Declaration: &project.Declaration{}, members: []string{""}}
+	return Bound{Declaration: &project.Declaration{}, projectNames: []string{""}}
 }
 
 // BoundAt reads a commit's declaration. An invalid one is an error.
@@ -53,7 +53,7 @@ func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
 		return Bound{}, err
 	}
 	projects, err := s.Projects(ctx, commit, d)
-	return Bound{Declaration: d, members: projects}, err
+	return Bound{Declaration: d, projectNames: projects}, err
 }
 
 // Bound is like BoundAt, but returns Undeclared for an invalid declaration.
@@ -87,8 +87,8 @@ func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Chang
 
 // StatusPlace is an environment and project that commit statuses are posted for.
 type StatusPlace struct {
-	Env    project.Env
-	Member string
+	Env     project.Env
+	Project string
 	// WithEnv reports that several environments share the branch.
 	WithEnv bool
 }
@@ -98,8 +98,8 @@ func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
 	envs := b.EnvsOf(branch, defaultEnv)
 	var out []StatusPlace
 	for _, env := range envs {
-		for _, member := range b.members {
-			out = append(out, StatusPlace{Env: env, Member: member, WithEnv: project.SharedBranch(envs)})
+		for _, projectName := range b.projectNames {
+			out = append(out, StatusPlace{Env: env, Project: projectName, WithEnv: project.SharedBranch(envs)})
 		}
 	}
 	return out
@@ -107,5 +107,5 @@ func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
 
 // Context returns the name of a stage's commit status.
 func (p StatusPlace) Context(stage string) string {
-	return project.Context(stage, p.Member, p.Env.Name, p.WithEnv)
+	return project.Context(stage, p.Project, p.Env.Name, p.WithEnv)
 }

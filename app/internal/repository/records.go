@@ -14,14 +14,14 @@ func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 }
 
 // AppliedWith returns the record of the first apply that finished a merge in all its roots, or nil.
-func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, member, env, merge string) (*record.Apply, error) {
-	prefix := project.LedgerPrefix(member)
+func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, projectName, env, merge string) (*record.Apply, error) {
+	prefix := project.LedgerPrefix(projectName)
 	records, err := ReadEnv(snap, prefix, env)
 	newest := records.Applied
 	if err != nil || newest == nil && records.Attempt == nil {
 		return nil, err
 	}
-	line, err := MainlineOf(s, snap, env, member).Of(ctx, branch)
+	line, err := MainlineOf(s, snap, env, projectName).Of(ctx, branch)
 	if err != nil {
 		return nil, err
 	}

@@ -37,7 +37,7 @@ func OpenRepairs(snap *ledger.Snapshot, prefix, env string) (open []record.Repai
 
 // OpenRepairOf returns the repair that an op names, or nil if it has ended or never existed.
 func OpenRepairOf(snap *ledger.Snapshot, op string) (*record.Repair, error) {
-	r, err := read(snap, record.RepairPath(project.LedgerPrefix(project.MemberOfOp(op)), project.RepairOf(op)), record.ParseRepair)
+	r, err := read(snap, record.RepairPath(project.LedgerPrefix(project.ProjectOfOp(op)), project.RepairOf(op)), record.ParseRepair)
 	if err != nil || r == nil || !r.Open() {
 		return nil, err
 	}

@@ -23,16 +23,16 @@ type Rules struct {
 	project.Rulebook
 
 	// central come from the central rules. They are not in the Rulebook, so no commit can change or remove them.
-	central     []project.Rule
-	site        *Client
-	snap        *ledger.Snapshot
-	env, member string
+	central          []project.Rule
+	site             *Client
+	snap             *ledger.Snapshot
+	env, projectName string
 }
 
 // ReadRules returns the policies and owner rules of the commit that declared env, and the earlier ones that are still
 // in force there.
-func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
-	r := Rules{site: s, snap: snap, env: env.Name, member: member, central: Central(s).In(env.Name).Rules()}
+func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, projectName string) (Rules, error) {
+	r := Rules{site: s, snap: snap, env: env.Name, projectName: projectName, central: Central(s).In(env.Name).Rules()}
 	if env.DeclaredAt == "" {
 		return r, nil
 	}
@@ -63,24 +63,24 @@ func (r Rules) Key() string {
 
 // HeldDeclarations returns the earlier declarations whose approval settings are still in force at the commit that
 // declared env.
-func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (held []*project.Declaration, _ error) {
+func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, projectName string) (held []*project.Declaration, _ error) {
 	if env.DeclaredAt == "" {
 		return nil, nil
 	}
-	commits, err := Rules{site: s, snap: snap, env: env.Name, member: member}.held(ctx, env.DeclaredAt)
+	commits, err := Rules{site: s, snap: snap, env: env.Name, projectName: projectName}.held(ctx, env.DeclaredAt)
 	if err != nil {
 		return nil, err
 	}
-	return DeclarationsAt(ctx, s, snap, env.Name, member, lists.Without(commits, []string{env.DeclaredAt}))
+	return DeclarationsAt(ctx, s, snap, env.Name, projectName, lists.Without(commits, []string{env.DeclaredAt}))
 }
 
 // DeclarationsAt returns the valid declarations of some commits, or the ledger's copies of those that the clone lacks.
-func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, member string, commits []string) (all []*project.Declaration, _ error) {
+func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, projectName string, commits []string) (all []*project.Declaration, _ error) {
 	for _, commit := range commits {
 		d, err := s.Declaration(ctx, commit)
 		if err != nil && lacks(ctx, s, commit) {
 			var set project.RuleSet
-			set, err = Rules{site: s, snap: snap, env: env, member: member}.stored(commit)
+			set, err = Rules{site: s, snap: snap, env: env, projectName: projectName}.stored(commit)
 			d = set.Declaration
 		}
 		if err != nil && ForUser(err) == nil {
@@ -97,7 +97,7 @@ func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, 
 // record names. Without records, it is the last applied commit. After a force push, they are those from before it until
 // it is recorded.
 func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ error) {
-	prefix, snap := project.LedgerPrefix(r.member), r.snap
+	prefix, snap := project.LedgerPrefix(r.projectName), r.snap
 	states, _ := ReadStates(snap, prefix, r.env) // an apply reports an invalid record
 	if rewrite := states.States.Rewrite; rewrite != nil {
 		if m, err := ReadMerge(snap, prefix, r.env, rewrite.Commit); err != nil || m == nil {
@@ -115,7 +115,7 @@ func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ er
 		return nil, err
 	}
 	const depth = 2000
-	line, err := MainlineOf(r.site, snap, r.env, r.member).Walk(ctx, commit, git.Walk{Max: depth})
+	line, err := MainlineOf(r.site, snap, r.env, r.projectName).Walk(ctx, commit, git.Walk{Max: depth})
 	for _, c := range line {
 		if env.IsApplied(c.SHA) {
 			fallback = []string{c.SHA}
@@ -201,7 +201,7 @@ var knownMembers, _ = lru.New[[2]string, map[string]project.Location](256)
 
 // members returns the locations of a commit's roots and commands, or none if its project is invalid.
 func (r Rules) members(ctx context.Context, commit string) (map[string]project.Location, error) {
-	if found, known := knownMembers.Get([2]string{commit, r.member}); known {
+	if found, known := knownMembers.Get([2]string{commit, r.projectName}); known {
 		return found, nil
 	}
 	dir, err := os.MkdirTemp("", "chant-roots-")
@@ -220,12 +220,12 @@ func (r Rules) members(ctx context.Context, commit string) (map[string]project.L
 
 // Remember caches the roots of a checkout, so that Planned need not check it out again.
 func (r Rules) Remember(c *Checkout) map[string]project.Location {
-	p, _ := FindProject(c.Workspace, r.member)
+	p, _ := FindProject(c.Workspace, r.projectName)
 	found := project.Locations(p)
 	for name, at := range found { // backend settings can be secret, and the ledger stores these
 		at.State = fmt.Sprintf("%x", sha256.Sum256([]byte(at.State)))
 		found[name] = at
 	}
-	knownMembers.Add([2]string{c.Commit, r.member}, found)
+	knownMembers.Add([2]string{c.Commit, r.projectName}, found)
 	return found
 }

@@ -85,7 +85,7 @@ func RulesInForce(snap *ledger.Snapshot, prefix, env string) ([]string, error) {
 // Store returns the ledger files that copy the approval settings of a branch's tip, and the earlier ones that are still
 // in force. It returns none if the ledger already has them.
 func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (files []ledger.File, _ error) {
-	prefix := project.LedgerPrefix(r.member)
+	prefix := project.LedgerPrefix(r.projectName)
 	before, err := RulesInForce(r.snap, prefix, r.env)
 	if err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (f
 // copyOnce returns the commit under which the ledger stores a RuleSet, and the file to write if it lacks one. With reuse,
 // that may be another commit with an equal set. It returns neither for a set without a declaration.
 func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []string, reuse bool) (commit []string, file []ledger.File, _ error) {
-	prefix := project.LedgerPrefix(r.member)
+	prefix := project.LedgerPrefix(r.projectName)
 	own := storedRulesPath(prefix, r.env, set.Commit)
 	if _, found, err := r.snap.Read(own); err != nil || found || lacks(ctx, r.site, set.Commit) {
 		return []string{set.Commit}, nil, err
@@ -159,7 +159,7 @@ func lacks(ctx context.Context, s *Client, commit string) bool {
 // stored returns the RuleSet of a commit that the clone lacks. Without a valid copy, it has one owner rule that nobody
 // can meet, so that only an administrator's waiver ends it.
 func (r Rules) stored(commit string) (project.RuleSet, error) {
-	data, _, err := r.snap.Read(storedRulesPath(project.LedgerPrefix(r.member), r.env, commit))
+	data, _, err := r.snap.Read(storedRulesPath(project.LedgerPrefix(r.projectName), r.env, commit))
 	if err != nil {
 		return project.RuleSet{}, err
 	}

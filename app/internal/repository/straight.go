@@ -34,7 +34,7 @@ func (m Mainline) isStraight(ctx context.Context, tip string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	key := fmt.Sprintf("%q %q %q %q", m.client.Clone.Dir(), m.envs, m.members, line[len(line)-1].SHA)
+	key := fmt.Sprintf("%q %q %q %q", m.client.Clone.Dir(), m.envs, m.projectNames, line[len(line)-1].SHA)
 	known, found := knownStraight.Get(key)
 	if !found || !m.staysStraight(ctx, line, known) {
 		known.newest = nil
@@ -70,8 +70,8 @@ func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known st
 
 // markedBy returns the commits that the given ledger files may name, and those that are deployed.
 func (m Mainline) markedBy(files []string) (commits []string) {
-	for _, member := range m.members {
-		prefix := project.LedgerPrefix(member)
+	for _, projectName := range m.projectNames {
+		prefix := project.LedgerPrefix(projectName)
 		for _, name := range m.envs {
 			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
 			commits = append(commits, env.Deployments()...)

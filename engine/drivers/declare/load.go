@@ -202,7 +202,7 @@ func (l *loader) note(err error, code string) error {
 
 func (l *loader) workspace(d *project.Declaration) (*project.Workspace, error) {
 	w := &project.Workspace{Declaration: d}
-	for _, m := range d.Members {
+	for _, m := range d.ListedProjects {
 		switch {
 		case !l.isDir(m.Dir):
 			l.problems = append(l.problems, project.Problem{Code: project.CodePlacement, File: d.File, Line: m.Line, Field: "members",
@@ -242,7 +242,7 @@ func (l *loader) isDir(dir string) bool {
 }
 
 // project reads the config and the components of the root or a member.
-func (l *loader) project(w *project.Workspace, m project.WorkspaceMember, globs []string) (project.Project, error) {
+func (l *loader) project(w *project.Workspace, m project.WorkspaceProject, globs []string) (project.Project, error) {
 	before := len(l.problems)
 	config, err := l.config(m.Dir)
 	if err != nil {

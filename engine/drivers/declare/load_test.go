@@ -55,7 +55,7 @@ func found(w *project.Workspace) []string {
 	list := []string{}
 	for _, p := range w.Projects {
 		for _, c := range p.Components {
-			list = append(list, fmt.Sprintf("%s: %s (%s)", p.Member, c.Name, c.File))
+			list = append(list, fmt.Sprintf("%s: %s (%s)", p.ProjectName, c.Name, c.File))
 		}
 	}
 	return list
@@ -120,7 +120,7 @@ func TestComponentsAreFoundWhereTheyBelong(t *testing.T) {
 	if diff := cmp.Diff([]string{"inner", "other"}, w.Others); diff != "" {
 		t.Error(diff)
 	}
-	if p := w.Projects[1]; p.Config == nil || p.Config.Terraform.Binary != "tofu" || project.LedgerPrefix(p.Member) != "_members/net/" {
+	if p := w.Projects[1]; p.Config == nil || p.Config.Terraform.Binary != "tofu" || project.LedgerPrefix(p.ProjectName) != "_members/net/" {
 		t.Errorf("project %+v", p)
 	}
 }
@@ -131,7 +131,7 @@ func TestARootThatHoldsNothingIsNoProject(t *testing.T) {
 		"chant.workspace.json": `{"name":"estate","schema":1,"members":[{"name":"net","dir":"net","kind":"chant"}]}`,
 		"net/a.component.json": shell("a"),
 	}))
-	if err != nil || len(w.Projects) != 1 || w.Projects[0].Member != "net" {
+	if err != nil || len(w.Projects) != 1 || w.Projects[0].ProjectName != "net" {
 		t.Errorf("%+v, %v", w, err)
 	}
 	if w, err = (Options{}).Load(checkout(t, map[string]string{"chant.workspace.json": declaration})); err != nil || len(w.Projects) != 1 {

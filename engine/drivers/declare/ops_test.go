@@ -19,7 +19,7 @@ func loadRelease(t *testing.T, oldNew ...string) (*project.Op, project.Project, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := w.Projects[slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Member == "" })]
+	p := w.Projects[slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.ProjectName == "" })]
 	text, err := os.ReadFile(filepath.Join(releaseExample, "release.op.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ type Lister func(dir string) ([]Entry, error)
 
 // Projects returns the projects of a workspace. It uses only file names, so a git tree gives the same answer as its
 // checkout.
-func Projects(d *project.Declaration, list Lister) ([]project.WorkspaceMember, error) {
+func Projects(d *project.Declaration, list Lister) ([]project.WorkspaceProject, error) {
 	return d.Projects(func() (bool, error) { return rootHolds(d, list) })
 }
 
@@ -109,7 +109,7 @@ func (w *walk) enter(name string) error {
 	if base := path.Base(name); strings.HasPrefix(base, ".") || base == "node_modules" {
 		return nil
 	}
-	if m, ok := w.d.MemberOf(name); ok && m.Dir == name {
+	if m, ok := w.d.ProjectOf(name); ok && m.Dir == name {
 		return nil
 	}
 	entries, err := w.list(name)

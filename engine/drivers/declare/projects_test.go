@@ -24,18 +24,18 @@ func names(dir string) Lister {
 
 func TestNamesAloneTellTheProjectsThatAreLoaded(t *testing.T) {
 	t.Parallel()
-	const member = `{"name":"estate","schema":1,"members":[{"name":"net","dir":"net","kind":"chant"}]}`
+	const workspace = `{"name":"estate","schema":1,"members":[{"name":"net","dir":"net","kind":"chant"}]}`
 	for name, c := range map[string]struct {
 		files map[string]string
 		want  []string
 	}{
 		"the root alone":             {map[string]string{"chant.workspace.json": `{"name":"estate","schema":1}`}, []string{""}},
-		"an empty root":              {map[string]string{"chant.workspace.json": member}, []string{"net"}},
-		"a root with a config":       {map[string]string{"chant.workspace.json": member, "chant.config.json": `{}`}, []string{"", "net"}},
-		"a root with a component":    {map[string]string{"chant.workspace.json": member, "deep/a.component.json": shell("a")}, []string{"", "net"}},
-		"a component of the member":  {map[string]string{"chant.workspace.json": member, "net/a.component.json": shell("a")}, []string{"net"}},
-		"a component of another one": {map[string]string{"chant.workspace.json": member, "own/chant.config.json": `{}`, "own/a.component.json": shell("a")}, []string{"net"}},
-		"one in a hidden directory":  {map[string]string{"chant.workspace.json": member, ".old/a.component.json": shell("a")}, []string{"net"}},
+		"an empty root":              {map[string]string{"chant.workspace.json": workspace}, []string{"net"}},
+		"a root with a config":       {map[string]string{"chant.workspace.json": workspace, "chant.config.json": `{}`}, []string{"", "net"}},
+		"a root with a component":    {map[string]string{"chant.workspace.json": workspace, "deep/a.component.json": shell("a")}, []string{"", "net"}},
+		"a component of the member":  {map[string]string{"chant.workspace.json": workspace, "net/a.component.json": shell("a")}, []string{"net"}},
+		"a component of another one": {map[string]string{"chant.workspace.json": workspace, "own/chant.config.json": `{}`, "own/a.component.json": shell("a")}, []string{"net"}},
+		"one in a hidden directory":  {map[string]string{"chant.workspace.json": workspace, ".old/a.component.json": shell("a")}, []string{"net"}},
 		"the root as a member":       {map[string]string{"chant.workspace.json": `{"name":"e","schema":1,"members":[{"name":"estate","dir":".","kind":"chant"}]}`, "a.component.json": shell("a")}, []string{""}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,7 +50,7 @@ func TestNamesAloneTellTheProjectsThatAreLoaded(t *testing.T) {
 			}
 			var loaded, told []string
 			for _, p := range w.Projects {
-				loaded = append(loaded, p.Member)
+				loaded = append(loaded, p.ProjectName)
 			}
 			projects, err := Projects(w.Declaration, names(dir))
 			for _, p := range projects {

@@ -77,9 +77,9 @@ type ruleWalk struct {
 // visit takes a directory relative to the project.
 func (w *ruleWalk) visit(dir string) error {
 	full := path.Join(w.top, dir)
-	member, _ := w.d.MemberOf(full)
+	proj, _ := w.d.ProjectOf(full)
 	// What is in StackDir is left from a local run, and may be outdated.
-	if !w.config.Terraform.Reaches(dir) || dir != "." && member.Dir == full || path.Base(dir) == project.StackDir {
+	if !w.config.Terraform.Reaches(dir) || dir != "." && proj.Dir == full || path.Base(dir) == project.StackDir {
 		return nil
 	}
 	entries, err := w.list(full)

@@ -116,15 +116,15 @@ func TestOneHolderAtATime(t *testing.T) {
 	}
 }
 
-// Names of envs and members come from one repository each, and may be the same.
-func TestAMemberNamedLikeAnEnvSharesNoLease(t *testing.T) {
+// Names of envs and projects come from one repository each, and may be the same.
+func TestAProjectNamedLikeAnEnvSharesNoLease(t *testing.T) {
 	t.Parallel()
 	l := open(t, gittest.Bare(t), "a:1:00000000", newClock())
-	for _, at := range []struct{ env, member string }{
+	for _, at := range []struct{ env, projectName string }{
 		{"prod", ""}, {"prod", "prod"}, {"staging", "prod"}, {"prod", "staging"}, {"staging", ""}, {"staging", "staging"},
 	} {
-		if _, err := l.Acquire(t.Context(), project.LeaseKey(at.env, at.member), "apply", DefaultTTL); err != nil {
-			t.Errorf("env %s of member %q, while the others are held: %v", at.env, at.member, err)
+		if _, err := l.Acquire(t.Context(), project.LeaseKey(at.env, at.projectName), "apply", DefaultTTL); err != nil {
+			t.Errorf("env %s of member %q, while the others are held: %v", at.env, at.projectName, err)
 		}
 	}
 }

@@ -16,7 +16,7 @@ var central = []mutant{
 	},
 	{
 		name: "central: a seal is not verified", function: "ReadConfirmed",
-		old: "[]byte(confirmation(key, member, r))", new: "[]byte(r.Confirmation)", killers: centralCases, run: "TestCentralRules/a_name_on_the_ledger",
+		old: "[]byte(confirmation(key, projectName, r))", new: "[]byte(r.Confirmation)", killers: centralCases, run: "TestCentralRules/a_name_on_the_ledger",
 	},
 	{
 		name: "central: anyone's comment confirms an approval", function: "ReadCommented",

@@ -56,8 +56,8 @@ func TestChangingWhoApproves(t *testing.T) {
 				_, err = env.Freeze(e.t.Context(), record.FreezeAct{Ends: ends, By: "github:alice", Reason: "sale", At: e.Now()}, strconv.Quote)
 				e.check(err)
 			}
-			frozen := func(member string) bool {
-				env, err := repository.EnvOf(e.t.Context(), e.site(), member, "prod")
+			frozen := func(projectName string) bool {
+				env, err := repository.EnvOf(e.t.Context(), e.site(), projectName, "prod")
 				e.check(err)
 				return env.Root("db").Freeze != nil
 			}

@@ -79,7 +79,7 @@ func (a Approvals) Recheck(ctx context.Context, snap *ledger.Snapshot, only func
 }
 
 func (a Approvals) records(snap *ledger.Snapshot) Records {
-	return In(snap, project.LedgerPrefix(a.Scope.Member), a.Policy.Env.Name)
+	return In(snap, project.LedgerPrefix(a.Scope.Project), a.Policy.Env.Name)
 }
 
 // AtGates returns the approval records at the gates of the commit scope.Merges[position] that approve a plan.

@@ -24,7 +24,7 @@ func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, 
 	if len(roots) == 0 && len(plans) == 1 {
 		return nil
 	}
-	rules, _, err := repository.OwnerRules(ctx, r.Site.Approvers(r.Policy.Env, nil), r.snap, r.Scope.Member)
+	rules, _, err := repository.OwnerRules(ctx, r.Site.Approvers(r.Policy.Env, nil), r.snap, r.Scope.Project)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func In(snap *ledger.Snapshot, prefix, env string) Records {
 // other returns the records of another environment of the project.
 func (r Records) other(env string) Records { return In(r.snap, r.prefix, env) }
 
-func (r Records) projectName() string { return project.MemberOfPrefix(r.prefix) }
+func (r Records) projectName() string { return project.ProjectOfPrefix(r.prefix) }
 
 func (r Records) merge(commit string) (*record.Merge, error) {
 	return repository.ReadMerge(r.snap, r.prefix, r.env, commit)

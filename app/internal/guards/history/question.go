@@ -46,7 +46,7 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 	if g.Kind == applygates.Component {
 		repository.WithoutOwners(who)
 	}
-	return guards.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
+	return guards.Question{Site: a.Site, Project: a.Scope.Project, Query: q, Approvers: who}, err
 }
 
 // reviewRule is like ReviewRule, but lets a merge's authors approve if that merge already has a valid approval, on its

@@ -67,7 +67,7 @@ func AfterRevocations(ctx context.Context, g guards.ManualGates) (guards.ManualG
 	approved := g.Authors.Approved
 	g.Authors.Approved = nil
 	for _, m := range approved {
-		v, err := CheckMerge(ctx, g.Site, snap, project.LedgerPrefix(g.Member), g.Policy, m)
+		v, err := CheckMerge(ctx, g.Site, snap, project.LedgerPrefix(g.Project), g.Policy, m)
 		if err != nil {
 			return g, err
 		}

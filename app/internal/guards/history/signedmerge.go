@@ -28,5 +28,5 @@ func confirmMerge(ctx context.Context, site *repository.Site, m record.Merge) (b
 		return false, err
 	}
 	commit, err := repository.MergeCommit(ctx, site, change)
-	return commit == m.Commit && m.Op == project.OpPull(*m.PR, project.MemberOfOp(m.Op)), err
+	return commit == m.Commit && m.Op == project.OpPull(*m.PR, project.ProjectOfOp(m.Op)), err
 }

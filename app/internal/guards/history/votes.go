@@ -220,7 +220,7 @@ func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (v
 		vote.OnTopOf = lineage.OnTopOf(r.Scope.Commits, vote.Base)
 		vote.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, approval, vote.Base, plan.Commit)
 		if rule.Signed() {
-			vote.Key = guards.VerifySignature(approval, r.Scope.Member)
+			vote.Key = guards.VerifySignature(approval, r.Scope.Project)
 		}
 		votes = append(votes, vote)
 	}
@@ -262,7 +262,7 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 		return none, err
 	}
 	who := r.Site.Approvers(r.Policy.Env, rule)
-	rules, _, err := repository.OwnerRules(ctx, who, r.snap, r.Scope.Member)
+	rules, _, err := repository.OwnerRules(ctx, who, r.snap, r.Scope.Project)
 	if err != nil {
 		return none, err
 	}

@@ -50,7 +50,7 @@ type Grants interface {
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error
 	// Expire ends the grants of the roots that a workspace project no longer has. applied is the time of its last
 	// apply, and existing is called only if that is newer than in the previous call.
-	Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() (ids []string, err error)) error
+	Expire(ctx context.Context, repo engine.Repo, env, projectName, applied string, existing func() (ids []string, err error)) error
 	// Grant lets the root with an ID use an entry, and Granted reports whether it may.
 	Grant(ctx context.Context, repo engine.Repo, env string, e Entry, id, by string) error
 	Granted(ctx context.Context, repo engine.Repo, env string, e Entry, id string) (bool, error)

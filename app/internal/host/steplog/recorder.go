@@ -33,10 +33,10 @@ func OfPlan(repo engine.Repo, number int, head string) Subject {
 }
 
 // OfApply is the subject of all applies of one commit to an environment and project.
-func OfApply(repo engine.Repo, env, member, commit string) Subject {
+func OfApply(repo engine.Repo, env, projectName, commit string) Subject {
 	return Subject{
 		RepoKey: repo.Key(),
-		Key:     key(fmt.Sprintf("apply %q %q %q %s", repo.Key(), env, member, commit)),
+		Key:     key(fmt.Sprintf("apply %q %q %q %s", repo.Key(), env, projectName, commit)),
 		Title:   fmt.Sprintf("Apply of %s at %s to %s", repo.FullName(), project.Short(commit), env),
 	}
 }

@@ -28,8 +28,8 @@ func (r *repository) merges(ctx context.Context) []finding {
 func judgeMerges(unapplied []storage.UnappliedMerge, now time.Time) (out []finding) {
 	for _, u := range storage.OldestByReason(unapplied) {
 		age, where := now.Sub(u.MergedAt).Round(time.Minute), u.Env
-		if u.Member != "" {
-			where += " of " + u.Member
+		if u.Project != "" {
+			where += " of " + u.Project
 		}
 		report := warning
 		if u.Reason.NeedsOperator() {

@@ -11,9 +11,9 @@ import (
 
 // Applying is a generated workflow that starts its own applies, with the flags of its comment job.
 type Applying struct {
-	File, Dir                        string
-	Forge, Env, Branch, Gate, Member string
-	RequireReview                    bool
+	File, Dir                         string
+	Forge, Env, Branch, Gate, Project string
+	RequireReview                     bool
 	// Scheduled means that the comment job also runs on a schedule. Earlier versions have none.
 	Scheduled bool
 }
@@ -43,7 +43,7 @@ func FindApplying(repository fs.FS) ([]Applying, error) {
 		if isReadBy(value("--forge"), f.Path) {
 			found = append(found, Applying{
 				File: path.Base(f.Path), Dir: header.Dir, Forge: value("--forge"), Env: value("--env"), Branch: value("--branch"),
-				Gate: value("--gate"), Member: value("--member"), RequireReview: slices.Contains(words, "--require-review"),
+				Gate: value("--gate"), Project: value("--member"), RequireReview: slices.Contains(words, "--require-review"),
 				Scheduled: strings.Contains(f.Text, "\n  schedule:\n"),
 			})
 		}

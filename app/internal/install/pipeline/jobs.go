@@ -27,7 +27,7 @@ func (j job) Terraform() bool { return j.Stage == "plan" || j.Stage == "record" 
 // JobID names a job. On GitLab, all pipelines of a repository share one namespace.
 func (p *pipeline) JobID(name string) string {
 	if p.GitLab() {
-		name = when(p.Project.Member != "", p.Project.Member+"-") + name + when(len(p.Workspace.Declaration.Envs("")) > 1, "-"+p.Env.Name)
+		name = when(p.Project.ProjectName != "", p.Project.ProjectName+"-") + name + when(len(p.Workspace.Declaration.Envs("")) > 1, "-"+p.Env.Name)
 	}
 	return p.Options.JobPrefix + name
 }
@@ -40,7 +40,7 @@ func (p *pipeline) newJob(stage, flags string) job {
 	approves := stage != "queue"
 	j.Command = "chant ci run " + stage + flags + flag("--env", p.Env.Name) + flag("--forge", p.forge().kind) +
 		flag("--branch", p.Env.Branch) + when(p.Env.Branch == "", ` --branch "$CI_DEFAULT_BRANCH"`) +
-		when(approves, flag("--gate", p.Options.Gate)) + flag("--member", p.Project.Member) + when(approves && p.Env.RequireReview, " --require-review") +
+		when(approves, flag("--gate", p.Options.Gate)) + flag("--member", p.Project.ProjectName) + when(approves && p.Env.RequireReview, " --require-review") +
 		when(len(p.Workspace.Projects) > 1 && (stage == "record" || stage == "apply"), " --only-project") +
 		when(stage == "apply", flag("--report-url", p.Options.ReportURL))
 	if j.Terraform() {

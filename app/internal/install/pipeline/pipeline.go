@@ -125,15 +125,15 @@ func (p *pipeline) Server() bool { return p.Env.Execution == "ci" }
 
 // Name is the workflow's name.
 func (p *pipeline) Name() string {
-	return "chant-pr-" + when(p.Project.Member != "", p.Project.Member+"-") + p.Env.Name
+	return "chant-pr-" + when(p.Project.ProjectName != "", p.Project.ProjectName+"-") + p.Env.Name
 }
 
 // Group names the apply's concurrency group and cache.
 func (p *pipeline) Group() string {
-	if p.Project.Member == "" {
+	if p.Project.ProjectName == "" {
 		return "chant-apply-" + p.Env.Name
 	}
-	return "chant-apply." + p.Project.Member + "." + p.Env.Name
+	return "chant-apply." + p.Project.ProjectName + "." + p.Env.Name
 }
 
 // InProject converts a path in the project to one in the repository.

@@ -124,7 +124,7 @@ func (e *existing) branchOfFile() string {
 
 func (lay *layout) ofAnotherProject(dir string) bool {
 	if w := lay.existing.workspace; w != nil {
-		if _, member := w.Declaration.MemberOf(dir); member {
+		if _, projectName := w.Declaration.ProjectOf(dir); projectName {
 			return true
 		}
 	}

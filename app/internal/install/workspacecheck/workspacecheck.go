@@ -76,21 +76,21 @@ func (s Search) unlisted(files []string) []string {
 	w := s.Checkout.Workspace
 	return slices.DeleteFunc(slices.Clone(w.Others), func(dir string) bool {
 		owner := s.projectOf(dir)
-		return owner < 0 && s.inMember(dir) || owner >= 0 && w.Projects[owner].Excludes(dir) ||
+		return owner < 0 && s.inProject(dir) || owner >= 0 && w.Projects[owner].Excludes(dir) ||
 			!slices.ContainsFunc(files, func(file string) bool { return within(dir, file) })
 	})
 }
 
-func (s Search) inMember(dir string) bool {
-	_, found := s.Checkout.Workspace.Declaration.MemberOf(dir)
+func (s Search) inProject(dir string) bool {
+	_, found := s.Checkout.Workspace.Declaration.ProjectOf(dir)
 	return found
 }
 
 // projectOf returns the index of the project that has a directory, or -1.
 func (s Search) projectOf(dir string) int {
 	w := s.Checkout.Workspace
-	member, found := w.Declaration.MemberOf(dir)
-	return slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Dir == member.Dir || !found && p.Dir == "." })
+	proj, found := w.Declaration.ProjectOf(dir)
+	return slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Dir == proj.Dir || !found && p.Dir == "." })
 }
 
 func within(dir, name string) bool { return strings.HasPrefix(name+"/", dir+"/") }

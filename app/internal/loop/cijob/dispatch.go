@@ -65,7 +65,7 @@ func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
 			return err
 		}
 	}
-	if held, _, err := a.read().UnreadHold(ctx, a.client, a.job.Branch, a.at.Env.Name, a.at.Member); err != nil || len(held) > 0 {
+	if held, _, err := a.read().UnreadHold(ctx, a.client, a.job.Branch, a.at.Env.Name, a.at.Project); err != nil || len(held) > 0 {
 		return err
 	}
 	started := a.run.Number
@@ -78,11 +78,11 @@ func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
 // startRepair starts a CI job for a repair that is due, once for each change of the repair. The job is not followed, because
 // it posts its own result and sets no commit status.
 func (a *dispatcher) startRepair(ctx context.Context) error {
-	due, err := repairing.Due(ctx, a.client, a.at.Member, a.at.Env.Name, a.Now())
+	due, err := repairing.Due(ctx, a.client, a.at.Project, a.at.Env.Name, a.Now())
 	if due == nil {
 		return err
 	}
-	fact := hosting.NewFact[string]("repair-ci-run", a.at.Env.Name, a.at.Member)
+	fact := hosting.NewFact[string]("repair-ci-run", a.at.Env.Name, a.at.Project)
 	if seen, err := fact.Load(ctx, a.Facts, a.client.Repo); err != nil || seen == due.Seen {
 		return err
 	}
@@ -163,7 +163,7 @@ func (a *dispatcher) follow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	applied, err := recording.LastApplied(snap, a.at.Member, a.at.Env.Name)
+	applied, err := recording.LastApplied(snap, a.at.Project, a.at.Env.Name)
 	appeared := last.ID > a.run.After
 	if appeared {
 		a.run.URL = last.URL

@@ -87,28 +87,28 @@ func (r Runner) JobGreen(ctx context.Context, client *repository.Client, read bo
 
 // jobTarget returns the newest green commit, or the zero Target if none could apply.
 func (r Runner) jobTarget(ctx context.Context, client *repository.Client) (applying.Target, error) {
-	return r.GreenTarget(ctx, client, place{Env: project.Env{Name: r.Job.Env, Branch: r.Job.Branch}, Member: r.Job.Member})
+	return r.GreenTarget(ctx, client, place{Env: project.Env{Name: r.Job.Env, Branch: r.Job.Branch}, Project: r.Job.Project})
 }
 
 // StageComments lets the record and apply stages of a job read comments before they decide.
 type StageComments struct{}
 
 // ReadPull implements recording.CommentReader.
-func (StageComments) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
-	return silentJob(st, env, member, in.Progress).handler().ReadPull(ctx, in.Site, change, nil)
+func (StageComments) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, projectName string, change engine.Change) error {
+	return silentJob(st, env, projectName, in.Progress).handler().ReadPull(ctx, in.Site, change, nil)
 }
 
 // ReadGreen implements applying.CommentReader.
 func (StageComments) ReadGreen(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) error {
-	r := silentJob(st, t.Policy.Env, in.Member, in.Progress)
+	r := silentJob(st, t.Policy.Env, in.Project, in.Progress)
 	if err := r.handler().ReadRevocable(ctx, in.Site); err != nil {
 		return err
 	}
 	return r.handler().ReadGreen(ctx, in.Site, t)
 }
 
-func silentJob(st *stage.Stage, env project.Env, member string, progress func(string)) Runner {
-	return For(st, hosting.Job{Branch: env.Branch, Env: env.Name, Member: member, Gate: env.Gate, RequireReview: env.RequireReview, Progress: progress, Silent: true})
+func silentJob(st *stage.Stage, env project.Env, projectName string, progress func(string)) Runner {
+	return For(st, hosting.Job{Branch: env.Branch, Env: env.Name, Project: projectName, Gate: env.Gate, RequireReview: env.RequireReview, Progress: progress, Silent: true})
 }
 
 // JobMayPlan reports whether a poller may plan a head. If not, it sets the status that says why.

@@ -131,5 +131,5 @@ func mergeRecord(ctx context.Context, client *repository.Client, change engine.C
 	if err := errors.Join(commitErr, err); err != nil {
 		return nil, err
 	}
-	return repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	return repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 }

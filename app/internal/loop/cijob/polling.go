@@ -166,7 +166,7 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	job.RequireReview = options.RequireReview
 	mark, apply, err := For(p.Stage, job).JobGreen(ctx, p.Client, true)
 	if err == nil && rerun {
-		err = applying.EndHolds(ctx, p.Client, p.Member, p.Env, rootstate.Scope{All: true})
+		err = applying.EndHolds(ctx, p.Client, p.Project, p.Env, rootstate.Scope{All: true})
 	}
 	if err != nil || mark.Commit == "" {
 		return err

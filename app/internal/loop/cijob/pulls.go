@@ -56,8 +56,8 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 	if err != nil {
 		return err
 	}
-	lines, err := guards.GateLines(snap, project.LedgerPrefix(p.Member), project.OpPull(change.Number, p.Member))
-	held, heldErr := gather.HoldsKey(snap, p.Member, p.Env)
+	lines, err := guards.GateLines(snap, project.LedgerPrefix(p.Project), project.OpPull(change.Number, p.Project))
+	held, heldErr := gather.HoldsKey(snap, p.Project, p.Env)
 	seen := fmt.Sprint(change.Updated.UnixNano(), len(lines)) + held
 	now := p.Now()
 	if err := errors.Join(err, heldErr); err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {

@@ -28,7 +28,7 @@ func (r Runner) WatchHolds(ctx context.Context, client *repository.Client) (rest
 		if err != nil {
 			return "", err
 		}
-		return gather.HoldsKey(snap, r.Job.Member, r.Job.Env)
+		return gather.HoldsKey(snap, r.Job.Project, r.Job.Env)
 	}
 	before, beforeErr := read()
 	return func() error {
@@ -50,7 +50,7 @@ func (r Runner) restateOpen(ctx context.Context, client *repository.Client) erro
 	if err != nil {
 		return err
 	}
-	if held, err := gather.HeldAt(snap, place{Env: project.Env{Name: r.Job.Env}, Member: r.Job.Member}); err != nil || !gather.EverHeld(held) {
+	if held, err := gather.HeldAt(snap, place{Env: project.Env{Name: r.Job.Env}, Project: r.Job.Project}); err != nil || !gather.EverHeld(held) {
 		return err
 	}
 	b, at, err := r.JobPlace(ctx, client)
@@ -81,7 +81,7 @@ func (r Runner) readApproval(ctx context.Context, client *repository.Client, cha
 	}
 	plan := &in.Report
 	facts := gate.Facts{Owners: gate.Owners{Needs: plan.Approval.Needs, Asked: gate.Record{Sources: plan.Sources, Head: plan.Head, Base: in.BaseTip}}}
-	v, err := guards.DecideGate(ctx, snap, project.LedgerPrefix(plan.Member), guards.GateQuery(r.Stage, policy, plan.Op, plan.Digest), who, facts)
+	v, err := guards.DecideGate(ctx, snap, project.LedgerPrefix(plan.Project), guards.GateQuery(r.Stage, policy, plan.Op, plan.Digest), who, facts)
 	plan.Approval = report.ApprovalOf(v)
 	if policy.Env.MergeApproves {
 		plan.Approval = plan.Approval.OrByMerge()
@@ -104,7 +104,7 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 	if err != nil {
 		return err
 	}
-	lines, linesErr := gather.GateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member))
+	lines, linesErr := gather.GateLines(ctx, client, at.Project, project.OpPull(change.Number, at.Project))
 	held, err := gather.HeldAt(snap, at)
 	nothingNew := len(lines) == 0 && !gather.EverHeld(held)
 	if err := errors.Join(linesErr, err); err != nil || nothingNew {
@@ -114,19 +114,19 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 	if err != nil {
 		return err
 	}
-	posted, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Member)
+	posted, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Project)
 	all := note.ParseShown(posted.Body)
 	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
 		return err // a plan job is about to replace the note
 	}
 	shown := all[len(all)-1]
-	policy, err := gather.InForce(ctx, client, guards.PolicyOf(b.Declaration, at.Env), at.Member)
+	policy, err := gather.InForce(ctx, client, guards.PolicyOf(b.Declaration, at.Env), at.Project)
 	if err != nil {
 		return err
 	}
 	in := r.read().PlanNote(client.Repo, change, policy, hosting.Plan{BaseTip: shown.Base, Report: report.Report{
-		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
-		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
+		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Project: at.Project,
+		Op: project.OpPull(change.Number, at.Project), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
 	}})
 	in.Report.Sources = shown.Sources
 	in.Held = held

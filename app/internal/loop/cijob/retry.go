@@ -18,7 +18,7 @@ import (
 
 // AnnounceRetry implements applying.CommentReader. A job finds the failed apply in its notes.
 func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) (withdraw func()) {
-	r := silentJob(st, t.Policy.Env, in.Member, in.Progress)
+	r := silentJob(st, t.Policy.Env, in.Project, in.Progress)
 	client := in.Site
 	_, at, placeErr := r.JobPlace(ctx, client)
 	failed, err := failedPulls(ctx, in, t)
@@ -59,7 +59,7 @@ func failedPulls(ctx context.Context, in applying.ApplyInput, t applying.Target)
 		if m.PR == nil {
 			continue
 		}
-		posted, err := in.Site.Forge.FindNote(ctx, in.Site.Repo, *m.PR, project.NoteMarker(in.Env, in.Member))
+		posted, err := in.Site.Forge.FindNote(ctx, in.Site.Repo, *m.PR, project.NoteMarker(in.Env, in.Project))
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {
 			return nil, err
 		}

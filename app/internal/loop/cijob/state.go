@@ -18,7 +18,7 @@ const maxTries = 5
 // state is what a poller remembers. Losing it costs new plans, never an approval.
 type state struct {
 	Version int    `json:"version"`
-	Member  string `json:"member,omitempty"`
+	Project string `json:"member,omitempty"`
 	Env     string `json:"env"`
 	// Tip is the branch's tip when it was last recorded.
 	Tip    string   `json:"tip"`
@@ -69,12 +69,12 @@ func (p *Poller) load() error {
 }
 
 // PolledEnvs returns the environments of a workspace project that have a poller's state in a subdirectory of dir.
-func PolledEnvs(dir, member string) []string {
+func PolledEnvs(dir, projectName string) []string {
 	entries, _ := os.ReadDir(dir) // Open reports a directory that cannot be used
 	var envs []string
 	for _, e := range entries {
 		p := Poller{Dir: filepath.Join(dir, e.Name())}
-		if p.load() == nil && p.state.Env != "" && p.state.Member == member {
+		if p.load() == nil && p.state.Env != "" && p.state.Project == projectName {
 			envs = append(envs, p.state.Env)
 		}
 	}
@@ -82,7 +82,7 @@ func PolledEnvs(dir, member string) []string {
 }
 
 func (p *Poller) save() error {
-	p.state.Member = p.Member
+	p.state.Project = p.Project
 	p.state.Env = p.Env
 	data, err := json.MarshalIndent(p.state, "", "  ")
 	if err == nil {

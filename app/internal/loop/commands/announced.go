@@ -164,9 +164,9 @@ func approvalsBy(ctx context.Context, client *repository.Client, number int, who
 	if err != nil {
 		return nil, err
 	}
-	members, err := ledgerDirs(snap, "_members")
-	for _, member := range append(members, "") {
-		lines, linesErr := gather.GateLines(ctx, client, member, project.OpPull(number, member))
+	projectNames, err := ledgerDirs(snap, "_members")
+	for _, projectName := range append(projectNames, "") {
+		lines, linesErr := gather.GateLines(ctx, client, projectName, project.OpPull(number, projectName))
 		err = errors.Join(err, linesErr)
 		for _, l := range lines {
 			if l.SamePerson(gate.Record{ResolvedBy: client.Repo.Instance.Principal(who.Login), Account: who.ID}) {

@@ -51,13 +51,13 @@ func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err e
 		if err != nil {
 			return nil, err
 		}
-		lines, err := gather.GreenLines(ctx, f.client, place{Env: a.Policy.Env, Member: a.Member}, a.Report.Head)
+		lines, err := gather.GreenLines(ctx, f.client, place{Env: a.Policy.Env, Project: a.Project}, a.Report.Head)
 		if err != nil {
 			return nil, err
 		}
 		scope := a.Scope()
 		for _, g := range applying.ClosedGates(&a) {
-			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
+			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Project: a.Project}
 			gates = append(gates, openGate{
 				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: f.RunURL(run.ID, a.Report.Head),
 				scope: scope,
@@ -134,7 +134,7 @@ func (f *applyGateFinder) hotfixGates(ctx context.Context, named report.Line) (g
 // is from.
 func (f *applyGateFinder) hotfixPlan(ctx context.Context, at place, line report.Line) (note.Asked, error) {
 	for _, at := range f.OfServer([]place{at}) {
-		run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
+		run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Project)
 		if err != nil {
 			return note.Asked{}, err
 		}
@@ -153,7 +153,7 @@ func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line rep
 	if err != nil {
 		return note.Asked{}, err
 	}
-	if plan, stored := guards.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
+	if plan, stored := guards.AskedOnLedger(snap, project.LedgerPrefix(line.Project), env, line); stored {
 		return plan, nil
 	}
 	return note.Asked{}, nil
@@ -161,7 +161,7 @@ func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line rep
 
 // askedIn returns the plan at a gate of a stored run, for a reply.
 func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applying.GatedPlan) (note.Asked, error) {
-	l, err := gather.LapsesFact(run.Apply.Policy.Env.Name, run.Apply.Member).Load(ctx, f.Facts, f.client.Repo)
+	l, err := gather.LapsesFact(run.Apply.Policy.Env.Name, run.Apply.Project).Load(ctx, f.Facts, f.client.Repo)
 	return runview.AskedAt(l.In(run).Apply, g), err
 }
 
@@ -171,11 +171,11 @@ func pendingGates(snap *ledger.Snapshot, scope applygates.Scope, policy guards.P
 		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
 			continue
 		}
-		plan, err := guards.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
+		plan, err := guards.CurrentPlan(snap, project.LedgerPrefix(scope.Project), l)
 		if err != nil {
 			return nil, err
 		}
-		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: scope.Member}
+		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Project: scope.Project}
 		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), reviewRule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			return rule(ctx, line)
 		}})
@@ -198,24 +198,24 @@ func (f *applyGateFinder) repairGates(ctx context.Context, op string) ([]openGat
 		return nil, err
 	}
 	repair, err := repository.OpenRepairOf(snap, op)
-	member := project.MemberOfOp(op)
-	i := slices.IndexFunc(f.places, func(at place) bool { return repair != nil && at.Env.Name == repair.Env && at.Member == member })
+	projectName := project.ProjectOfOp(op)
+	i := slices.IndexFunc(f.places, func(at place) bool { return repair != nil && at.Env.Name == repair.Env && at.Project == projectName })
 	if i < 0 {
 		return nil, err
 	}
-	policy, err := guards.InForce(ctx, f.client, snap, guards.PolicyOf(f.base.Declaration, f.places[i].Env), member)
+	policy, err := guards.InForce(ctx, f.client, snap, guards.PolicyOf(f.base.Declaration, f.places[i].Env), projectName)
 	if err != nil {
 		return nil, err
 	}
 	policy.Env.ByRoot = false
-	lines, err := gather.GateLines(ctx, f.client, member, op)
+	lines, err := gather.GateLines(ctx, f.client, projectName, op)
 	if err != nil {
 		return nil, err
 	}
-	return pendingGates(snap, applygates.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
+	return pendingGates(snap, applygates.Scope{Project: projectName}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
 		if !policy.ReviewRules {
 			return nil, nil
 		}
-		return recording.RepairRule(ctx, f.client, snap, member, *repair)
+		return recording.RepairRule(ctx, f.client, snap, projectName, *repair)
 	})
 }

@@ -55,7 +55,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	}
 	g := gates[i]
 	namesGate := why == "" || why == reconcile.Unenforced || why == reconcile.NeedsSignature
-	if namesGate && !q.Job.Owns(g.policy.Env.Name, g.line.Member) {
+	if namesGate && !q.Job.Owns(g.policy.Env.Name, g.line.Project) {
 		return answer{elsewhere: true}, nil
 	}
 	offer := note.Refused{
@@ -91,7 +91,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		if err != nil {
 			return answer{}, err
 		}
-		if guards.Refused(snap, project.LedgerPrefix(g.line.Member), g.document, g.line.Sources) {
+		if guards.Refused(snap, project.LedgerPrefix(g.line.Project), g.document, g.line.Sources) {
 			a.reply = note.PushRefused(g.line.Op, g.line.Gate)
 		}
 	}
@@ -115,7 +115,7 @@ func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error)
 	if err != nil {
 		return nil, err
 	}
-	return guards.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown), nil
+	return guards.Objections(snap, project.LedgerPrefix(g.line.Project), g.line.Sources, g.shown), nil
 }
 
 // record checks the approver and writes the approval. It adds the details of a refusal to offer.
@@ -130,7 +130,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
 	act.Note = cmp.Or(ledgerNote, redact.Text(q.cmd.Reason))
 	act.Fingerprints = gate.Fingerprints(g.needs)
-	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
+	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Project, act, g.needs); err != nil || reason.Code != "" {
 		offer.Names = reason.Names
 		if reason.Code == gate.CodeDenied {
 			offer.Detail = reason.Message
@@ -141,7 +141,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 		return replyTo(reason), err
 	}
 	err = approving.FromForge(ctx, q.Stage, q.client, approving.ForgeApproval{
-		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources, Scope: g.scope,
+		Approval: act, Project: g.line.Project, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources, Scope: g.scope,
 	})
 	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
 	_, several := errors.AsType[*repository.Refusal](err)
@@ -201,7 +201,7 @@ func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.
 		if g.document == nil || !q.aboutPull() {
 			continue
 		}
-		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Member, g.line.Digest)
+		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Project, g.line.Digest)
 		if err != nil || slices.ContainsFunc(earlier, func(p hosting.Plan) bool { return digest.Same(p.Report.Digest, q.cmd.Digest) }) {
 			return note.OlderPlan, err
 		}
@@ -221,7 +221,7 @@ func (q *request) acceptIfRecorded(ctx context.Context, a answer, err error) (an
 			return a, err
 		}
 		for _, at := range q.places {
-			ops = append(ops, project.OpPull(q.change.Number, at.Member))
+			ops = append(ops, project.OpPull(q.change.Number, at.Project))
 		}
 	}
 	if found, err := q.recorded(ctx, q.client, q.comment, q.cmd, ops); err != nil || !found {
@@ -240,10 +240,10 @@ func (h Handler) recorded(ctx context.Context, client *repository.Client, c forg
 		if cmd.Verb != command.Revoke {
 			return l.IsResolution() && l.Waives == cmd.Finding && digest.Same(l.PlanDigest, cmd.Digest)
 		}
-		return l.RevokedBy != "" && (cmd.Op == "" || cmd.Op == l.Op) && h.Job.Owns(l.Environment, project.MemberOfOp(l.Op))
+		return l.RevokedBy != "" && (cmd.Op == "" || cmd.Op == l.Op) && h.Job.Owns(l.Environment, project.ProjectOfOp(l.Op))
 	}
 	for _, op := range slices.DeleteFunc(ops, func(op string) bool { return !project.OfChange(op) }) {
-		if lines, err := gather.GateLines(ctx, client, project.MemberOfOp(op), op); err != nil || slices.ContainsFunc(lines, isLine) {
+		if lines, err := gather.GateLines(ctx, client, project.ProjectOfOp(op), op); err != nil || slices.ContainsFunc(lines, isLine) {
 			return true, err
 		}
 	}

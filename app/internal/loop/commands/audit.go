@@ -1,6 +1,7 @@
 package commands
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -55,7 +56,7 @@ func auditDetail(pulls []int, cmd command.Command, url string) string {
 func subjectOf(cmd command.Command) string {
 	return joinNonEmpty(", ",
 		joinNonEmpty(" in ", strings.Join(cmd.Names(), ", "), cmd.Root, cmd.Env),
-		labelled("member ", cmd.Member), labelled("gate ", cmd.Gate), labelled("finding ", cmd.Finding),
+		labelled("member ", cmp.Or(cmd.Member, cmd.Project)), labelled("gate ", cmd.Gate), labelled("finding ", cmd.Finding),
 		labelled("lock ", cmd.LockID), labelled("credentials ", cmd.Entry), labelled("ID ", cmd.Mark),
 	)
 }

@@ -151,13 +151,13 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 // pressOnRun cancels or retries a run. It refuses a run that a newer one has replaced, because the page is then outdated.
 func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	a := p.Run.Apply
-	newest, _, err := q.Store.NewestRun(ctx, q.client.Repo, a.Report.Env, a.Member)
-	running, runningErr := q.Store.Running(ctx, q.client.Repo, a.Report.Env, a.Member)
+	newest, _, err := q.Store.NewestRun(ctx, q.client.Repo, a.Report.Env, a.Project)
+	running, runningErr := q.Store.Running(ctx, q.client.Repo, a.Report.Env, a.Project)
 	branch := cmp.Or(a.Branch, q.client.DefaultBranch)
 	err = errors.Join(err, runningErr)
 	switch {
 	case err == nil && p.Cancel && slices.ContainsFunc(running, func(run hosting.Run) bool { return run.ID == p.Run.ID }):
-		which := hosting.CancelFilter{Branch: branch, Env: a.Report.Env, Member: &a.Member}
+		which := hosting.CancelFilter{Branch: branch, Env: a.Report.Env, Project: &a.Project}
 		if len(running) > 1 {
 			which.Run = p.Run.ID
 		}
@@ -169,5 +169,5 @@ func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	case !newest.CanRetry():
 		return answer{rule: ruleOutdated, reply: "This run is still running, or it succeeded."}, nil
 	}
-	return answer{rule: ruleApply}, q.Queue.RequestApply(ctx, q.client.Repo, branch, a.Report.Env, a.Member)
+	return answer{rule: ruleApply}, q.Queue.RequestApply(ctx, q.client.Repo, branch, a.Report.Env, a.Project)
 }

@@ -46,15 +46,15 @@ func (p *pressed) Running(context.Context, engine.Repo, string, string) ([]hosti
 	return []hosting.Run{p.newest}, nil
 }
 
-func (p *pressed) RequestApply(_ context.Context, _ engine.Repo, branch, env, member string) error {
-	p.did = append(p.did, fmt.Sprint("apply ", []string{branch, env, member}))
+func (p *pressed) RequestApply(_ context.Context, _ engine.Repo, branch, env, projectName string) error {
+	p.did = append(p.did, fmt.Sprint("apply ", []string{branch, env, projectName}))
 	return nil
 }
 
 func (p *pressed) Cancel(_ context.Context, _ engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	what := fmt.Sprint("#", which.Number)
-	if which.Member != nil {
-		what = fmt.Sprint([]string{which.Branch, which.Env, *which.Member})
+	if which.Project != nil {
+		what = fmt.Sprint([]string{which.Branch, which.Env, *which.Project})
 	}
 	p.did = append(p.did, "cancel "+what+" by "+by)
 	return []string{what}, nil
@@ -68,7 +68,7 @@ func (p *pressed) Audit(_ context.Context, _ engine.Repo, row hosting.AuditRow) 
 func TestPress(t *testing.T) {
 	t.Parallel()
 	run := func(id int64, status hosting.RunStatus, result report.Status) hosting.Run {
-		return hosting.Run{ID: id, Status: status, Apply: &applying.Apply{Branch: "main", Member: "net", Report: report.Report{Env: "prod", Status: result}}}
+		return hosting.Run{ID: id, Status: status, Apply: &applying.Apply{Branch: "main", Project: "net", Report: report.Report{Env: "prod", Status: result}}}
 	}
 	failed, running, applied := run(1, hosting.RunEnded, report.Failed), run(2, hosting.RunRunning, report.Planned), run(3, hosting.RunEnded, report.Applied)
 	for _, c := range []struct {

@@ -72,7 +72,7 @@ func (c *canceller) ownApplies(ctx context.Context, all hosting.CancelFilter) (f
 	for _, at := range c.OfServer(c.places) {
 		one := all
 		one.Env = at.Env.Name
-		one.Member = &at.Member
+		one.Project = &at.Project
 		if err == nil {
 			one.Run, err = c.RunOf(ctx, c.client.Repo, at, merge)
 		}

@@ -43,7 +43,7 @@ func (c *canceller) findUnfinished(ctx context.Context) (all []unfinished, _ err
 		}
 		changed, changedErr := c.changedRoots(ctx, at, merge)
 		t, targetErr := c.GreenTarget(ctx, c.client, at)
-		running, err := c.Store.Running(ctx, c.client.Repo, at.Env.Name, at.Member)
+		running, err := c.Store.Running(ctx, c.client.Repo, at.Env.Name, at.Project)
 		if err := errors.Join(changedErr, targetErr, err); err != nil {
 			return nil, err
 		}
@@ -64,7 +64,7 @@ func (c *canceller) changedRoots(ctx context.Context, at place, merge string) ([
 	if err != nil {
 		return nil, err
 	}
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, merge)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, merge)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter,
 	var names, shared []string
 	for _, u := range all {
 		which.Env = u.at.Env.Name
-		which.Member = &u.at.Member
+		which.Project = &u.at.Project
 		if !u.at.Env.ByRoot {
 			jobs, err := c.requestCancel(ctx, which)
 			if err != nil {
@@ -91,7 +91,7 @@ func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter,
 			continue
 		}
 		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, c.principal, gate.Timestamp(c.Now())) }
-		holdErr := repository.EditHolds(ctx, c.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
+		holdErr := repository.EditHolds(ctx, c.client, "Pull request cancelled", project.LedgerPrefix(u.at.Project), u.at.Env.Name, hold)
 		// The hold is written first, so each step is either running by now, and is interrupted, or will find the hold.
 		continuing, err := c.interrupt(ctx, which, u)
 		if err := errors.Join(holdErr, err); err != nil {
@@ -111,7 +111,7 @@ func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter,
 // interrupt cancels the runs that have only a pull request's roots left, and its steps in the others. It returns
 // the roots that continue because they share a step with others.
 func (c *canceller) interrupt(ctx context.Context, which hosting.CancelFilter, u unfinished) (shared []string, _ error) {
-	running, err := c.Store.Running(ctx, c.client.Repo, u.at.Env.Name, u.at.Member)
+	running, err := c.Store.Running(ctx, c.client.Repo, u.at.Env.Name, u.at.Project)
 	for _, run := range running {
 		if !slices.Contains(run.Apply.Range, u.merge) || run.Apply.Set == nil {
 			continue

@@ -117,7 +117,7 @@ func (q *request) locate(ctx context.Context) (err error) {
 
 // own returns the places that the host acts on.
 func (q *request) own() []place {
-	return slices.DeleteFunc(slices.Clone(q.places), func(at place) bool { return !q.Job.Owns(at.Env.Name, at.Member) })
+	return slices.DeleteFunc(slices.Clone(q.places), func(at place) bool { return !q.Job.Owns(at.Env.Name, at.Project) })
 }
 
 // raiseAffected reconciles the comment's pull request and branch.
@@ -204,7 +204,7 @@ func (q *request) unlock(ctx context.Context) (a answer, err error) {
 func (q *request) unlockLeases(ctx context.Context) (reply string, first error) {
 	var lines strings.Builder
 	for _, at := range q.own() {
-		key := project.LeaseKey(at.Env.Name, at.Member)
+		key := project.LeaseKey(at.Env.Name, at.Project)
 		holder, err := q.client.Leases.Read(ctx, key)
 		first = cmp.Or(first, q.client.Leases.Unlock(ctx, key))
 		if holder == nil && err == nil {
@@ -232,8 +232,8 @@ func (q *request) unlockGroup(ctx context.Context) error {
 	}
 	runs, err := q.newestRuns(ctx, q.client, q.branch, q.places)
 	for _, run := range runs {
-		if a := run.Apply; a.Report.Env == done.Env && a.Member == done.Member {
-			return q.resumer().queueResume(ctx, done.Env, done.Member, rootstate.Scope{All: !a.Policy.Env.ByRoot, Roots: done.Group.Members})
+		if a := run.Apply; a.Report.Env == done.Env && a.Project == done.Project {
+			return q.resumer().queueResume(ctx, done.Env, done.Project, rootstate.Scope{All: !a.Policy.Env.ByRoot, Roots: done.Group.Members})
 		}
 	}
 	return err

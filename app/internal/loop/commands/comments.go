@@ -183,7 +183,7 @@ func (q *request) principal() string { return q.client.Repo.Instance.Principal(q
 func (h Handler) answerMarker(ref engine.CommentRef, cmd command.Command) string {
 	marker := fmt.Sprintf("%sanswer:%s-%d-%d", repository.CommentMarker, ref.Kind, ref.ID, cmd.Line)
 	if h.Job != nil {
-		marker += ":" + h.Job.Env + ":" + h.Job.Member
+		marker += ":" + h.Job.Env + ":" + h.Job.Project
 	}
 	return marker + " -->"
 }

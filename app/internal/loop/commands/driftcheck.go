@@ -10,7 +10,7 @@ import (
 )
 
 // DriftCheck names the environment and workspace project to check for drift.
-type DriftCheck struct{ Env, Member string }
+type DriftCheck struct{ Env, Project string }
 
 // checkDrift queues a check. The caller has checked the permission.
 func (q *request) checkDrift(ctx context.Context, at DriftCheck) (answer, error) {
@@ -19,9 +19,9 @@ func (q *request) checkDrift(ctx context.Context, at DriftCheck) (answer, error)
 		switch {
 		case env.InCI():
 			return answer{}, repository.Refusef("the server does not plan %s; run chant drift where it applies", env.Name)
-		case !slices.Contains(env.Projects, at.Member):
-			return answer{}, repository.Refusef("the workspace has no member %q; reload the list of roots", at.Member)
+		case !slices.Contains(env.Projects, at.Project):
+			return answer{}, repository.Refusef("the workspace has no member %q; reload the list of roots", at.Project)
 		}
-		return answer{rule: "drift check of " + env.Name}, q.Queue.RequestDrift(ctx, q.client.Repo, env.Name, at.Member)
+		return answer{rule: "drift check of " + env.Name}, q.Queue.RequestDrift(ctx, q.client.Repo, env.Name, at.Project)
 	}))
 }

@@ -98,15 +98,15 @@ func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error)
 	case q.Job == nil && !env.ApplyOnMerge:
 		return answer{}, repository.Refusef("the server runs no applies in %s; repair it where it is applied, or %s", env.Name, env.HowToApply())
 	}
-	member, err := env.ProjectOf(ctx, q.cmd.Root, q.cmd.Member)
-	if err != nil || !q.Job.Owns(env.Name, member) {
+	projectName, err := env.ProjectOf(ctx, q.cmd.Root, q.cmd.Project)
+	if err != nil || !q.Job.Owns(env.Name, projectName) {
 		return answer{elsewhere: true}, err
 	}
 	r := record.Repair{
 		Root: q.cmd.Root, Replace: q.cmd.Names(), Drift: q.cmd.Verb == command.Correct, LockID: q.cmd.LockID,
 		By: q.principal(), PR: q.change.Number, Comment: q.commentLine(), At: repository.CommentTime(q.comment).UTC(),
 	}
-	if err := env.Request(ctx, member, r, repository.AccountOf(q.client, q.comment.Author)); err != nil {
+	if err := env.Request(ctx, projectName, r, repository.AccountOf(q.client, q.comment.Author)); err != nil {
 		return answer{}, err
 	}
 	next := "Its plan will be posted here, and needs an approval."

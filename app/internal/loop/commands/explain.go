@@ -24,7 +24,7 @@ func (q *request) explain(ctx context.Context) (answer, error) {
 	views, more, err := derive(ctx)
 	var reply strings.Builder
 	for _, v := range views {
-		if q.Job.Owns(v.At.Env.Name, v.At.Member) {
+		if q.Job.Owns(v.At.Env.Name, v.At.Project) {
 			reply.WriteString(note.Explain(v.Note, q.cmd.Member) + "\n")
 		}
 	}
@@ -35,7 +35,7 @@ func (q *request) explainCommit(ctx context.Context) (views []pullview.View, mor
 	views = pullview.ProgressViews(q.OfJobs(q.places), project.StageApply, "", "a CI job applies this environment; see the commit's status")
 	runs, err := q.newestRuns(ctx, q.client, q.branch, q.places)
 	for _, run := range runs {
-		views = append(views, q.read().RunView(q.client.Repo, place{Env: run.Apply.Policy.Env, Member: run.Apply.Member}, run.Apply.Policy, run))
+		views = append(views, q.read().RunView(q.client.Repo, place{Env: run.Apply.Policy.Env, Project: run.Apply.Project}, run.Apply.Policy, run))
 	}
 	return views, "", err
 }

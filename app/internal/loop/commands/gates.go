@@ -26,7 +26,7 @@ import (
 
 // openGate is a plan that a comment can approve, with what an approval of it stores.
 type openGate struct {
-	line   report.Line // with Member
+	line   report.Line // with Project
 	policy guards.Policy
 	since  time.Time
 	// document is nil if a job made the plan. The ledger or a later job has it then.
@@ -106,7 +106,7 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 	}
 	for _, plan := range plans {
 		if policy, ok := q.read().StoredPolicy(b.Declaration, q.branch, plan.Env); ok && !plan.Report.Digest.IsZero() {
-			policy, err = gather.InForce(ctx, q.client, policy, plan.Member)
+			policy, err = gather.InForce(ctx, q.client, policy, plan.Project)
 			if err != nil {
 				return nil, err
 			}
@@ -120,7 +120,7 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 
 func (q *request) pullGate(policy guards.Policy, plan hosting.Plan) openGate {
 	line := plan.Report.Line()
-	line.Member = plan.Member
+	line.Project = plan.Project
 	line.Sources = cmp.Or(plan.Shown.Hash(), plan.Report.Sources)
 	var asked func(context.Context) (note.Asked, error)
 	if plan.Document != nil {
@@ -154,7 +154,7 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 			return nil, err
 		}
 	}
-	notes, err := recording.TrustedWith(ctx, q.client, q.comments, project.NoteMarker(at.Env.Name, at.Member))
+	notes, err := recording.TrustedWith(ctx, q.client, q.comments, project.NoteMarker(at.Env.Name, at.Project))
 	if len(notes) != 1 {
 		for _, c := range notes {
 			q.duplicates = append(q.duplicates, c.URL)
@@ -174,13 +174,13 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 			continue
 		}
 		var policy guards.Policy
-		policy, err = gather.InForce(ctx, q.client, guards.PolicyOf(q.base.Declaration, at.Env), at.Member)
+		policy, err = gather.InForce(ctx, q.client, guards.PolicyOf(q.base.Declaration, at.Env), at.Project)
 		if err != nil {
 			continue
 		}
 		g := q.pullGate(policy, hosting.Plan{
-			StoredPlan: recording.StoredPlan{Shown: guards.Shown{Origin: &guards.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
-			Report: report.Report{Op: project.OpPull(q.change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
+			StoredPlan: recording.StoredPlan{Shown: guards.Shown{Origin: &guards.Origin{Head: shown.Head, Base: shown.Base}}}, Project: at.Project,
+			Report: report.Report{Op: project.OpPull(q.change.Number, at.Project), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
 		})
 		g.since = time.Unix(shown.After+1, 0)
 		if i == len(all)-1 {

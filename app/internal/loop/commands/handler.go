@@ -30,7 +30,7 @@ func (h Handler) newestRuns(ctx context.Context, client *repository.Client, bran
 		return nil, hosting.UnlessGone(err)
 	}
 	for _, at := range h.OfServer(places) {
-		run, found, err := h.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
+		run, found, err := h.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Project)
 		if err != nil {
 			return nil, err
 		}

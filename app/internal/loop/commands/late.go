@@ -71,7 +71,7 @@ func datePlans(current, then []hosting.Plan, merged bool) (plans []datedPlan) {
 
 func hasSameLine(plans []hosting.Plan, p hosting.Plan) bool {
 	return slices.ContainsFunc(plans, func(other hosting.Plan) bool {
-		samePlace := other.Env == p.Env && other.Member == p.Member
+		samePlace := other.Env == p.Env && other.Project == p.Project
 		return samePlace && digest.Same(other.Report.Digest, p.Report.Digest) && other.Shown.Hash() == p.Shown.Hash()
 	})
 }
@@ -100,6 +100,6 @@ func (q *request) recordedByJob(ctx context.Context, at place) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 	return m != nil, err
 }

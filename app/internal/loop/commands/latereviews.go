@@ -21,11 +21,11 @@ import (
 type MergedReviews struct{ Handler }
 
 // ReadPull implements recording.CommentReader.
-func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
+func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recording.RecordInput, env project.Env, projectName string, change engine.Change) error {
 	if !env.ReviewApproves() {
 		return nil
 	}
-	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Member: member})
+	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Project: projectName})
 }
 
 // TakeLateReviews counts the reviews that the forge lists only after the merge was recorded without an approval. If an
@@ -45,7 +45,7 @@ func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Clien
 	if err := errors.Join(commitErr, err); err != nil {
 		return err
 	}
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 	if err != nil || m == nil {
 		return err
 	}

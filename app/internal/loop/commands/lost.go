@@ -20,13 +20,13 @@ func (rs *resumer) releaseLost(ctx context.Context, at place, t applying.Target,
 		return rootstate.Resumption{}, nil
 	}
 	scope := rootstate.Scope{Roots: roots}
-	if err := applying.EndHolds(ctx, rs.client, at.Member, at.Env.Name, scope); err != nil {
+	if err := applying.EndHolds(ctx, rs.client, at.Project, at.Env.Name, scope); err != nil {
 		return rootstate.Resumption{}, err
 	}
 	if !rs.ByJob(at) {
-		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Member)
+		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Project)
 		if err == nil && found && applying.OpenCorrection(run.Apply) {
-			err = rs.queueResume(ctx, at.Env.Name, at.Member, scope)
+			err = rs.queueResume(ctx, at.Env.Name, at.Project, scope)
 		}
 		if err != nil {
 			return rootstate.Resumption{}, err

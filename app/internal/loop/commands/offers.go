@@ -67,8 +67,8 @@ func wholeFreeze(ctx context.Context, client *repository.Client, env repairing.E
 	if err != nil {
 		return nil, err
 	}
-	for _, member := range env.Projects {
-		held, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env.Name)
+	for _, projectName := range env.Projects {
+		held, err := repository.ReadHolds(snap, project.LedgerPrefix(projectName), env.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -185,7 +185,7 @@ func (q *request) offerGate(ctx context.Context, g openGate, progress gateProgre
 	}
 	who := q.client.Approvers(g.policy.Env, rule)
 	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name)}
-	o.Refusal, err = repository.CheckAct(ctx, who, g.line.Member, act, g.needs)
+	o.Refusal, err = repository.CheckAct(ctx, who, g.line.Project, act, g.needs)
 	if err != nil {
 		return o, err
 	}
@@ -194,7 +194,7 @@ func (q *request) offerGate(ctx context.Context, g openGate, progress gateProgre
 			continue
 		}
 		act.Waives = n.Finding
-		if refusal, err := repository.CheckAct(ctx, who, g.line.Member, act, o.Missing); err != nil {
+		if refusal, err := repository.CheckAct(ctx, who, g.line.Project, act, o.Missing); err != nil {
 			return o, err
 		} else if refusal.Code == "" {
 			o.Waivable = append(o.Waivable, n.Finding)

@@ -11,12 +11,12 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-func openRepairs(ctx context.Context, client *repository.Client, member, env string) ([]record.Repair, error) {
+func openRepairs(ctx context.Context, client *repository.Client, projectName, env string) ([]record.Repair, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return repository.OpenRepairs(snap, project.LedgerPrefix(member), env)
+	return repository.OpenRepairs(snap, project.LedgerPrefix(projectName), env)
 }
 
 // readRepair reads the commands on a repair's pull request, which may have been closed or applied since.
@@ -36,12 +36,12 @@ func (h Handler) DueRepair(ctx context.Context, client *repository.Client) (*rec
 	if client.Forge == nil { // its result could not be posted
 		return nil, nil
 	}
-	open, err := openRepairs(ctx, client, h.Job.Member, h.Job.Env)
+	open, err := openRepairs(ctx, client, h.Job.Project, h.Job.Env)
 	for i := 0; i < len(open) && err == nil; i++ {
 		err = h.readRepair(ctx, client, open[i])
 	}
 	if err != nil {
 		return nil, err
 	}
-	return repairing.Due(ctx, client, h.Job.Member, h.Job.Env, h.Now())
+	return repairing.Due(ctx, client, h.Job.Project, h.Job.Env, h.Now())
 }

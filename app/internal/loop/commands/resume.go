@@ -109,7 +109,7 @@ func (rs *resumer) resumeIn(ctx context.Context, places []place, ask rootstate.R
 			return a, err
 		}
 		shown = append(shown, note.Resumed{
-			Env: at.Env.Name, Member: at.Member, Starts: r.Starts, Whole: !at.Env.ByRoot, Roots: r.Roots, Waits: r.Waits, Held: r.Held,
+			Env: at.Env.Name, Project: at.Project, Starts: r.Starts, Whole: !at.Env.ByRoot, Roots: r.Roots, Waits: r.Waits, Held: r.Held,
 		})
 	}
 	if a.rule == "" && len(off) > 0 {
@@ -134,7 +134,7 @@ func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, 
 		}
 		return applying.Resumption(t, ask, hosting.Applies(running))
 	case t.Done && !rs.ByJob(at):
-		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Member)
+		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Project)
 		if err != nil || !found || !run.CanRetry() || !applying.OpenCorrection(run.Apply) {
 			return rootstate.Resumption{}, err
 		}
@@ -153,12 +153,12 @@ func (rs *resumer) runningHere(ctx context.Context, at place) ([]hosting.Run, er
 	if rs.ByJob(at) {
 		return nil, nil
 	}
-	return rs.Store.Running(ctx, rs.client.Repo, at.Env.Name, at.Member)
+	return rs.Store.Running(ctx, rs.client.Repo, at.Env.Name, at.Project)
 }
 
 // resume asks for the apply of a place. A job gets a function that does so, to call once it has replied.
 func (rs *resumer) resume(ctx context.Context, at place, t applying.Target, scope rootstate.Scope) (start func() error, _ error) {
-	endHolds := func() error { return applying.EndHolds(ctx, rs.client, at.Member, at.Env.Name, scope) }
+	endHolds := func() error { return applying.EndHolds(ctx, rs.client, at.Project, at.Env.Name, scope) }
 	switch {
 	case rs.Job != nil:
 		return func() error {
@@ -173,15 +173,15 @@ func (rs *resumer) resume(ctx context.Context, at place, t applying.Target, scop
 		}
 		return nil, rs.requestDispatch(ctx, rs.client.Repo, at, rs.commentURL)
 	}
-	return nil, rs.queueResume(ctx, at.Env.Name, at.Member, scope)
+	return nil, rs.queueResume(ctx, at.Env.Name, at.Project, scope)
 }
 
 // queueResume queues a server's apply. The roots stay stopped until it runs, so cancelling it before then changes nothing.
-func (rs *resumer) queueResume(ctx context.Context, env, member string, scope rootstate.Scope) error {
+func (rs *resumer) queueResume(ctx context.Context, env, projectName string, scope rootstate.Scope) error {
 	if !scope.All {
-		return rs.Queue.RequestRoots(ctx, rs.client.Repo, rs.branch, env, member, scope.Roots)
+		return rs.Queue.RequestRoots(ctx, rs.client.Repo, rs.branch, env, projectName, scope.Roots)
 	}
-	return rs.Queue.RequestApply(ctx, rs.client.Repo, rs.branch, env, member)
+	return rs.Queue.RequestApply(ctx, rs.client.Repo, rs.branch, env, projectName)
 }
 
 // retryOrApply lets a plain `chant apply` restart the jobs that were postponed after crashes of the server. If there are

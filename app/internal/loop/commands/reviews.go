@@ -112,7 +112,7 @@ func (h Handler) reviewRejected(ctx context.Context, client *repository.Client, 
 
 // reviewAt decides and audits a review at one gate, like a comment with the note's approve line.
 func (h Handler) reviewAt(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, review forges.Review, shown *publish.History) (reply string, err error) {
-	lines, err := gather.GateLines(ctx, client, v.Plan.Member, v.Plan.Report.Op)
+	lines, err := gather.GateLines(ctx, client, v.Plan.Project, v.Plan.Report.Op)
 	if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
 		return l.Environment == v.Plan.Env && (l.Note == repository.ReviewNote(review) || l.URL == review.URL)
 	}) {

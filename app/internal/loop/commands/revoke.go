@@ -48,7 +48,7 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 	case len(acts) == 0:
 		return refusal(note.NothingWaits, note.Refused{}), nil
 	}
-	acts = slices.DeleteFunc(acts, func(r approving.Revocation) bool { return !q.Job.Owns(r.Env, project.MemberOfPrefix(r.Prefix)) })
+	acts = slices.DeleteFunc(acts, func(r approving.Revocation) bool { return !q.Job.Owns(r.Env, project.ProjectOfPrefix(r.Prefix)) })
 	if len(acts) == 0 {
 		return answer{elsewhere: true}, nil
 	}
@@ -101,8 +101,8 @@ func (f *revocationFinder) unappliedRevocations(ctx context.Context) ([]approvin
 	return all, nil
 }
 
-func (f *revocationFinder) revocation(member, op, gateName, env string) approving.Revocation {
-	return approving.Revocation{Prefix: project.LedgerPrefix(member), Act: f.act(op, gateName, env)}
+func (f *revocationFinder) revocation(projectName, op, gateName, env string) approving.Revocation {
+	return approving.Revocation{Prefix: project.LedgerPrefix(projectName), Act: f.act(op, gateName, env)}
 }
 
 // pullRevocations returns the revocations for the pull request's own gates, whether they have a plan, are only declared,
@@ -111,21 +111,21 @@ func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Sna
 	plans, err := f.Store.Planned(ctx, f.client.Repo, f.change.Number, f.change.Head, f.branch)
 	for _, p := range plans {
 		if !p.Report.Digest.IsZero() {
-			out = append(out, f.revocation(p.Member, p.Report.Op, p.Report.Gate, p.Env))
+			out = append(out, f.revocation(p.Project, p.Report.Op, p.Report.Gate, p.Env))
 		}
 	}
 	for _, at := range f.places {
-		out = append(out, f.revocation(at.Member, project.OpPull(f.change.Number, at.Member), at.Env.Gate, at.Env.Name))
+		out = append(out, f.revocation(at.Project, project.OpPull(f.change.Number, at.Project), at.Env.Gate, at.Env.Name))
 	}
-	members, listErr := ledgerDirs(snap, "_members")
-	for _, member := range append(members, "") {
-		lines, err := gather.GateLines(ctx, f.client, member, project.OpPull(f.change.Number, member))
+	projectNames, listErr := ledgerDirs(snap, "_members")
+	for _, projectName := range append(projectNames, "") {
+		lines, err := gather.GateLines(ctx, f.client, projectName, project.OpPull(f.change.Number, projectName))
 		if err != nil {
 			return nil, err
 		}
 		for _, l := range lines {
 			if l.IsResolution() {
-				out = append(out, f.revocation(member, l.Op, l.Gate, l.Environment))
+				out = append(out, f.revocation(projectName, l.Op, l.Gate, l.Environment))
 			}
 		}
 	}
@@ -136,11 +136,11 @@ func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Sna
 // records.
 func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	places := slices.Clone(f.places)
-	members, err := ledgerDirs(snap, "_members")
-	for _, member := range append(members, "") {
-		envs, listErr := ledgerDirs(snap, project.LedgerPrefix(member)+"_merges")
+	projectNames, err := ledgerDirs(snap, "_members")
+	for _, projectName := range append(projectNames, "") {
+		envs, listErr := ledgerDirs(snap, project.LedgerPrefix(projectName)+"_merges")
 		for _, env := range envs {
-			places = append(places, place{Env: project.Env{Name: env}, Member: member})
+			places = append(places, place{Env: project.Env{Name: env}, Project: projectName})
 		}
 		err = errors.Join(err, listErr)
 	}
@@ -155,24 +155,24 @@ func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Sn
 
 // runRevocations returns the revocations for the gates that the newest run, or a running one, waits at or has passed.
 func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
-	run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
+	run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Project)
 	if err != nil || !found || run.Apply.Branch != f.branch {
 		return nil, err
 	}
-	running, err := f.Store.Running(ctx, f.client.Repo, at.Env.Name, at.Member)
+	running, err := f.Store.Running(ctx, f.client.Repo, at.Env.Name, at.Project)
 	others := slices.DeleteFunc(running, func(other hosting.Run) bool { return other.ID == run.ID })
 	for _, a := range hosting.Applies(append([]hosting.Run{run}, others...)) {
 		for _, g := range slices.Backward(applying.ClosedGates(a)) {
-			out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
+			out = append(out, f.revocation(at.Project, g.Op, g.Name, at.Env.Name))
 		}
 		for _, g := range applying.Gates(a) {
 			if g.State == applygates.Open && g.Kind != applygates.Root { // the gates of single roots are in a.Earlier
-				out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
+				out = append(out, f.revocation(at.Project, g.Op, g.Name, at.Env.Name))
 			}
 		}
 		for _, g := range a.Earlier {
 			if _, _, ofPull := project.PullOf(g.Op); !ofPull { // that would mark another pull request as revoked
-				out = append(out, f.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
+				out = append(out, f.revocation(at.Project, g.Op, g.Gate, at.Env.Name))
 			}
 		}
 	}
@@ -204,7 +204,7 @@ func (f *revocationFinder) greenRevocations(ctx context.Context, at place, commi
 			return nil, err
 		}
 		for _, l := range lines {
-			out = append(out, f.revocation(at.Member, l.Op, l.Gate, at.Env.Name))
+			out = append(out, f.revocation(at.Project, l.Op, l.Gate, at.Env.Name))
 		}
 	}
 	return out, nil
@@ -228,23 +228,23 @@ func (f *revocationFinder) repairRevocations(ctx context.Context, namedOp string
 		ops = append(ops, namedOp)
 	}
 	for _, at := range f.places {
-		open, err := openRepairs(ctx, f.client, at.Member, at.Env.Name)
+		open, err := openRepairs(ctx, f.client, at.Project, at.Env.Name)
 		if err != nil {
 			return nil, err
 		}
 		for _, r := range open {
 			if r.PR == f.change.Number {
-				ops = append(ops, project.OpRepair(r.Number, at.Member))
+				ops = append(ops, project.OpRepair(r.Number, at.Project))
 			}
 		}
 	}
 	for _, op := range ops {
-		lines, err := gather.GateLines(ctx, f.client, project.MemberOfOp(op), op)
+		lines, err := gather.GateLines(ctx, f.client, project.ProjectOfOp(op), op)
 		if err != nil {
 			return nil, err
 		}
 		for _, l := range lines {
-			out = append(out, f.revocation(project.MemberOfOp(op), op, l.Gate, l.Environment))
+			out = append(out, f.revocation(project.ProjectOfOp(op), op, l.Gate, l.Environment))
 		}
 	}
 	return out, nil

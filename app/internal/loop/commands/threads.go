@@ -60,7 +60,7 @@ func (h Handler) RevocablePulls(ctx context.Context, client *repository.Client) 
 	if err != nil {
 		return nil, err
 	}
-	env, err := repository.ReadStates(snap, project.LedgerPrefix(h.Job.Member), h.Job.Env)
+	env, err := repository.ReadStates(snap, project.LedgerPrefix(h.Job.Project), h.Job.Env)
 	return env.RevocablePulls(), err
 }
 
@@ -97,8 +97,8 @@ func (h Handler) ReadGreen(ctx context.Context, client *repository.Client, t app
 	defer func() { h.Job.Applying = nil }()
 	var commits, ops []string
 	for _, commit := range applying.Range(t) {
-		op := project.OpGreen(commit, h.Job.Member)
-		if lines, err := gather.GateLines(ctx, client, h.Job.Member, op); err != nil {
+		op := project.OpGreen(commit, h.Job.Project)
+		if lines, err := gather.GateLines(ctx, client, h.Job.Project, op); err != nil {
 			return err
 		} else if len(lines) > 0 || commit == t.Commit {
 			commits = append(commits, commit)
@@ -201,7 +201,7 @@ func (t thread) unhandled(ctx context.Context, q *request, commands []command.Co
 		replies, err := recording.TrustedWith(ctx, t.client, t.comments, t.answerMarker(q.comment.Ref, cmd))
 		handled := len(replies) > 0 && cmd.Verb != command.Revoke
 		if err == nil && !handled && isGateCommand(cmd) {
-			handled, err = t.recorded(ctx, t.client, q.comment, cmd, append([]string{cmd.Op, project.OpPull(t.change.Number, t.Job.Member)}, t.greenOps...))
+			handled, err = t.recorded(ctx, t.client, q.comment, cmd, append([]string{cmd.Op, project.OpPull(t.change.Number, t.Job.Project)}, t.greenOps...))
 		}
 		if err != nil {
 			return nil, err
@@ -235,7 +235,7 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 		return true
 	}
 	othersGate := !hasGate(q.places[0]) && slices.ContainsFunc(q.places, hasGate)
-	return project.MemberOfOp(cmd.Op) == t.Job.Member && !othersGate
+	return project.ProjectOfOp(cmd.Op) == t.Job.Project && !othersGate
 }
 
 // answer logs a result and responds. The reply is the only record of a command that is not on the
@@ -257,7 +257,7 @@ func (t thread) answer(ctx context.Context, q *request, a answer) error {
 		return nil
 	}
 	if reply != "" && len(q.places) > 1 { // each job replies for itself
-		reply = "For " + note.Inline(strings.TrimSpace(t.Job.Member+" "+t.Job.Env)) + ":\n\n" + reply
+		reply = "For " + note.Inline(strings.TrimSpace(t.Job.Project+" "+t.Job.Env)) + ":\n\n" + reply
 	}
 	if err := q.respond(ctx, reaction, t.answerMarker(q.comment.Ref, q.cmd), reply); err != nil {
 		t.Job.Logf("warning: the comment %s is not answered: %v", q.comment.URL, err)

@@ -66,7 +66,7 @@ func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, chang
 
 // checksAreLate reports whether a commit was recorded long enough ago for its checks to have started.
 func (m *merge) checksAreLate(commit string) bool {
-	recorded, err := repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name, commit)
+	recorded, err := repository.ReadMerge(m.snap, project.LedgerPrefix(m.at.Project), m.at.Env.Name, commit)
 	if err != nil || recorded == nil {
 		return false
 	}
@@ -80,7 +80,7 @@ func (m *merge) awaiting(ctx context.Context) (mergestatus.Wait, error) {
 		return w, err
 	}
 	facts := mergestatus.Target{Merge: m.change.MergeCommit, ByJob: m.facts.Progress.ByJob}
-	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
+	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Project: m.at.Project})
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		if w, err := m.awaitingTip(ctx, t); err != nil || w.Reason != "" {
 			return w, err
@@ -141,7 +141,7 @@ func (r Reader) WhyNotOnMerge(ctx context.Context, client *repository.Client, at
 	if err := errors.Join(snapErr, err); err != nil {
 		return "", err
 	}
-	recorded, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, tip)
+	recorded, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, tip)
 	switch {
 	case err != nil:
 		return "", err

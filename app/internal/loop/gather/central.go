@@ -37,7 +37,7 @@ func CentralKey(ctx context.Context, client *repository.Client, snap *ledger.Sna
 func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, plan hosting.Plan) (report.Approval, error) {
 	snap, err := client.Snapshot(ctx)
 	if err == nil {
-		policy, err = guards.InForce(ctx, client, snap, policy, plan.Member)
+		policy, err = guards.InForce(ctx, client, snap, policy, plan.Project)
 	}
 	if err != nil {
 		return report.Approval{}, err
@@ -123,7 +123,7 @@ func (m *merge) readUnconfirmed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	applied, err := m.client.AppliedWith(ctx, trusted, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
+	applied, err := m.client.AppliedWith(ctx, trusted, m.change.BaseBranch, m.at.Project, m.at.Env.Name, m.change.MergeCommit)
 	if applied == nil {
 		m.facts.Unconfirmed = mergestatus.WaitForUnconfirmedApply(edit, rules[0])
 	}

@@ -78,7 +78,7 @@ func (r Reader) storedOf(ctx context.Context, client *repository.Client, at plac
 	}
 	facts := []hosting.Fact[pullview.Standings]{pullview.PushesFact(at.Env.Branch)}
 	for _, commit := range commits {
-		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 		err = errors.Join(err, readErr)
 		if m != nil && m.PR != nil {
 			facts = append(facts, pullview.StandingsFact(*m.PR))

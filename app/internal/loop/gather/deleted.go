@@ -41,10 +41,10 @@ func (r Reader) deletedViews(ctx context.Context, client *repository.Client, sna
 
 // leftUnapplied reports whether a place has recorded changes of a merge, and has not applied them.
 func leftUnapplied(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, change engine.Change, at place) (bool, error) {
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, change.MergeCommit)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, change.MergeCommit)
 	if err != nil || m == nil || m.PR == nil || *m.PR != change.Number || m.Status == string(report.Nothing) {
 		return false, err
 	}
-	applied, err := client.AppliedWith(ctx, snap, change.BaseBranch, at.Member, at.Env.Name, change.MergeCommit)
+	applied, err := client.AppliedWith(ctx, snap, change.BaseBranch, at.Project, at.Env.Name, change.MergeCommit)
 	return applied == nil, err
 }

@@ -22,12 +22,12 @@ type Dispatched struct {
 
 // DispatchFact stores a place's Dispatched.
 func DispatchFact(at place) hosting.Fact[Dispatched] {
-	return hosting.NewFact[Dispatched]("ci-run", at.Env.Name, at.Member)
+	return hosting.NewFact[Dispatched]("ci-run", at.Env.Name, at.Project)
 }
 
 // RequestFact stores the last request for a place's apply job.
 func RequestFact(at place) hosting.Fact[string] {
-	return hosting.NewFact[string]("ci-request", at.Env.Name, at.Member)
+	return hosting.NewFact[string]("ci-request", at.Env.Name, at.Project)
 }
 
 // Cause is what a CI job was started for. A new job starts only when it changes.

@@ -22,19 +22,19 @@ import (
 func (r Reader) ApplyDue(ctx context.Context, client *repository.Client, at place) (commit string, due bool, err error) {
 	t, err := r.GreenTarget(ctx, client, at)
 	if err == nil && t.Commit != "" {
-		due, err = r.TargetDue(ctx, client, t, at.Member)
+		due, err = r.TargetDue(ctx, client, t, at.Project)
 	}
 	return t.Commit, due, err
 }
 
 // TargetDue reports whether a green commit needs a new run.
-func (r Reader) TargetDue(ctx context.Context, client *repository.Client, t applying.Target, member string) (bool, error) {
+func (r Reader) TargetDue(ctx context.Context, client *repository.Client, t applying.Target, projectName string) (bool, error) {
 	apply := reconcile.Apply{Unapplied: !t.Done && t.Refusal == "" && t.Policy.Env.ApplyOnMerge}
 	if !apply.Unapplied {
 		return false, nil
 	}
-	running, runningErr := r.Store.Running(ctx, client.Repo, t.Policy.Env.Name, member)
-	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, member)
+	running, runningErr := r.Store.Running(ctx, client.Repo, t.Policy.Env.Name, projectName)
+	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, projectName)
 	err = errors.Join(runningErr, err)
 	switch {
 	case err != nil || !found || run.Apply.Report.Head != t.Commit:

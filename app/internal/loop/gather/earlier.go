@@ -25,7 +25,7 @@ const maxAwaited = 3
 func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 	awaited := m.facts.Awaited()
 	for _, env := range slices.Sorted(maps.Keys(awaited)) {
-		i := slices.IndexFunc(b.places, func(at place) bool { return at.Env.Name == env && at.Member == m.at.Member })
+		i := slices.IndexFunc(b.places, func(at place) bool { return at.Env.Name == env && at.Project == m.at.Project })
 		if i < 0 {
 			continue
 		}
@@ -81,7 +81,7 @@ func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *merges
 	if b.ByJob(at) {
 		return whole, nil
 	}
-	run, found, err := b.Store.NewestRun(ctx, b.client.Repo, at.Env.Name, at.Member)
+	run, found, err := b.Store.NewestRun(ctx, b.client.Repo, at.Env.Name, at.Project)
 	if err == nil && found && hosting.HasStopped(run) && !run.Apply.Policy.Env.ByRoot {
 		facts, _ := b.wholeRun(b.client.Repo, at, guards.PolicyOf(b.declaration, at.Env), run)
 		whole = &facts

@@ -97,7 +97,7 @@ func (b *branchFacts) read(ctx context.Context, change engine.Change, at place, 
 	return m, nil
 }
 
-func (m *merge) prefix() string { return project.LedgerPrefix(m.at.Member) }
+func (m *merge) prefix() string { return project.LedgerPrefix(m.at.Project) }
 
 func (m *merge) readRecord(context.Context) (err error) {
 	m.facts.Record, err = repository.ReadMerge(m.snap, m.prefix(), m.at.Env.Name, m.change.MergeCommit)
@@ -146,7 +146,7 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 }
 
 func (m *merge) findRun(ctx context.Context) error {
-	run, found, err := m.Store.RunCarrying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member, m.change.MergeCommit)
+	run, found, err := m.Store.RunCarrying(ctx, m.client.Repo, m.at.Env.Name, m.at.Project, m.change.MergeCommit)
 	m.run = run
 	m.facts.Progress.Run = found && !runview.AppliedEarlier(run.Apply, m.change.MergeCommit)
 	return err
@@ -162,7 +162,7 @@ func (m *merge) awaitEmptyRun(ctx context.Context) error {
 	if applied.Via != record.ViaNothing || isStored() {
 		return nil
 	}
-	running, err := m.Queue.IsApplying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	running, err := m.Queue.IsApplying(ctx, m.client.Repo, m.at.Env.Name, m.at.Project)
 	if err == nil {
 		err = m.findRun(ctx) // the job may have ended since
 	}
@@ -176,7 +176,7 @@ func (m *merge) readDue(ctx context.Context) error {
 	if err != nil || !due {
 		return err
 	}
-	running, err := m.Store.Running(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	running, err := m.Store.Running(ctx, m.client.Repo, m.at.Env.Name, m.at.Project)
 	m.facts.Progress.Starting = true
 	m.facts.Due = hosting.DueBehind(commit, m.at, running)
 	return err
@@ -195,7 +195,7 @@ func (m *merge) recordDue(ctx context.Context) (bool, error) {
 }
 
 func (m *merge) readApplied(ctx context.Context) (err error) {
-	m.facts.Applied, err = m.client.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
+	m.facts.Applied, err = m.client.AppliedWith(ctx, m.snap, m.change.BaseBranch, m.at.Project, m.at.Env.Name, m.change.MergeCommit)
 	m.facts.Progress.Applied = m.facts.Applied != nil
 	return err
 }
@@ -285,7 +285,7 @@ func (m *merge) readStoredRun(ctx context.Context) error {
 		return m.readOpenRun(ctx)
 	}
 	run := m.run
-	policy, err := guards.InForce(ctx, m.client, m.snap, m.policy, m.at.Member)
+	policy, err := guards.InForce(ctx, m.client, m.snap, m.policy, m.at.Project)
 	if err == nil && m.facts.Record != nil && !m.brief {
 		run, err = m.withoutLapsed(ctx)
 	}
@@ -380,7 +380,7 @@ func missedRoots(ctx context.Context, client *repository.Client, at place, m *re
 	if err != nil {
 		return nil, err
 	}
-	env, err := repository.ReadStates(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadStates(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	return env.States.Missed[m.Commit], err
 }
 

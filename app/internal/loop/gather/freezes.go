@@ -11,9 +11,9 @@ import (
 
 // Freeze is a freeze on the ledger, as it is stored for the overview.
 type Freeze struct {
-	Env    string      `json:"env"`
-	Member string      `json:"member,omitempty"`
-	Hold   record.Hold `json:"hold"`
+	Env     string      `json:"env"`
+	Project string      `json:"member,omitempty"`
+	Hold    record.Hold `json:"hold"`
 }
 
 // FreezesFact stores the freezes in a branch's environments.
@@ -41,12 +41,12 @@ func freezesIn(ctx context.Context, client *repository.Client, places []place) (
 		if err != nil {
 			return nil, false
 		}
-		env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 		if err != nil {
 			return nil, false
 		}
 		for _, hold := range env.Holds.Freezes() {
-			freezes = append(freezes, Freeze{Env: at.Env.Name, Member: at.Member, Hold: hold})
+			freezes = append(freezes, Freeze{Env: at.Env.Name, Project: at.Project, Hold: hold})
 		}
 	}
 	return freezes, true

@@ -24,24 +24,24 @@ func PostedStatus(ctx context.Context, client *repository.Client, sha string, at
 
 // GreenLines returns the gate records of a green commit in one place.
 func GreenLines(ctx context.Context, client *repository.Client, at place, commit string) ([]gate.Record, error) {
-	lines, err := GateLines(ctx, client, at.Member, project.OpGreen(commit, at.Member))
+	lines, err := GateLines(ctx, client, at.Project, project.OpGreen(commit, at.Project))
 	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err
 }
 
 // InForce returns a policy with the earlier approval settings that still apply, because their change is not approved yet.
-func InForce(ctx context.Context, client *repository.Client, p guards.Policy, member string) (guards.Policy, error) {
+func InForce(ctx context.Context, client *repository.Client, p guards.Policy, projectName string) (guards.Policy, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return p, err
 	}
-	return guards.InForce(ctx, client, snap, p, member)
+	return guards.InForce(ctx, client, snap, p, projectName)
 }
 
 // GateLines returns the ledger's approvals and other gate records of a pull request's plan or of an apply, which op names.
-func GateLines(ctx context.Context, client *repository.Client, member, op string) ([]gate.Record, error) {
+func GateLines(ctx context.Context, client *repository.Client, projectName, op string) ([]gate.Record, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return guards.GateLines(snap, project.LedgerPrefix(member), op)
+	return guards.GateLines(snap, project.LedgerPrefix(projectName), op)
 }

@@ -19,8 +19,8 @@ type Lapses struct {
 }
 
 // LapsesFact stores a place's Lapses.
-func LapsesFact(env, member string) hosting.Fact[Lapses] {
-	return hosting.NewFact[Lapses]("lapses", env, member)
+func LapsesFact(env, projectName string) hosting.Fact[Lapses] {
+	return hosting.NewFact[Lapses]("lapses", env, projectName)
 }
 
 // In returns a run with the corrections, if they are for it. The result is only for display, and must not be resumed.
@@ -45,5 +45,5 @@ func (m *merge) withoutLapsed(ctx context.Context) (hosting.Run, error) {
 	}
 	run.Apply = shown
 	l := Lapses{Run: run.ID, Saves: run.Saves, Merges: shown.Report.Green.Merges, Cover: shown.Report.Green.Cover}
-	return run, LapsesFact(m.at.Env.Name, m.at.Member).Save(ctx, m.Facts, m.client.Repo, l)
+	return run, LapsesFact(m.at.Env.Name, m.at.Project).Save(ctx, m.Facts, m.client.Repo, l)
 }

@@ -87,7 +87,7 @@ func InvalidDescription(problem error) string {
 func (m *merge) view(ctx context.Context, s mergestatus.Standing) (pullview.View, error) {
 	v := m.sources[s.Source]
 	if s.Source == mergestatus.FromPlanning {
-		v.Note.LogURL = m.LogURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, s.Commit))
+		v.Note.LogURL = m.LogURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Project, s.Commit))
 	}
 	v = v.WithStanding(m.at, s)
 	v.Commit = m.change.MergeCommit

@@ -23,7 +23,7 @@ func (r Reader) addWaitingMoves(ctx context.Context, repo engine.Repo, plan host
 	if len(waiting) == 0 {
 		return nil
 	}
-	run, found, err := r.Store.NewestRun(ctx, repo, plan.Env, plan.Member)
+	run, found, err := r.Store.NewestRun(ctx, repo, plan.Env, plan.Project)
 	if err != nil || !found || run.Apply.Set == nil {
 		return err
 	}

@@ -48,11 +48,11 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 		if !ok {
 			continue
 		}
-		at := place{Env: policy.Env, Member: plan.Member, WithEnv: withEnv}
+		at := place{Env: policy.Env, Project: plan.Project, WithEnv: withEnv}
 		shown[at.Context(project.StagePlan)] = true
 		var in note.Input
 		var earlier []hosting.Plan
-		policy, err := guards.InForce(ctx, client, snap, policy, plan.Member)
+		policy, err := guards.InForce(ctx, client, snap, policy, plan.Project)
 		if err == nil {
 			in, err = r.approvalNote(ctx, client, change, policy, snap, plan)
 		}
@@ -112,7 +112,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy guards.P
 	env := policy.Env
 	approvers := gate.Approvers{Env: policy.Env}
 	in := note.Input{
-		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt, Forge: repo.Instance,
+		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Project), At: plan.PlannedAt, Forge: repo.Instance,
 		RunURL: r.PlanURL(plan), LogURL: r.LogURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated,
 		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
@@ -196,7 +196,7 @@ func unplannedPlaceViews(places []place, plans []hosting.Plan, shown map[string]
 		switch {
 		case shown[at.Context(project.StagePlan)]:
 		// The pull request that adds the declaration is planned under the names of its environments.
-		case !at.WithEnv && slices.ContainsFunc(plans, func(p hosting.Plan) bool { return shown[project.Context(project.StagePlan, at.Member, p.Env, true)] }):
+		case !at.WithEnv && slices.ContainsFunc(plans, func(p hosting.Plan) bool { return shown[project.Context(project.StagePlan, at.Project, p.Env, true)] }):
 			v := pullview.ProgressView(at, project.StagePlan, "", "see the status of each environment")
 			v.Statuses = nil // it is the combined one
 			views = append(views, v.WithApply(pullview.BeforeMerge))
@@ -269,7 +269,7 @@ func (r Reader) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.P
 	} else if outdated {
 		in.BaseMoved = tip
 	}
-	earlier, err := r.Store.Earlier(ctx, q.Site.Repo, q.Number, plan.Env, plan.Member, plan.Report.Digest)
+	earlier, err := r.Store.Earlier(ctx, q.Site.Repo, q.Number, plan.Env, plan.Project, plan.Report.Digest)
 	for _, p := range earlier {
 		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document, Failed: p.Report.Status == report.PlanFailed})
 	}
@@ -296,7 +296,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 		}
 	}
 	// The comparison needs a checkout, so its result is stored.
-	fact := hosting.PullFact[hosting.Text]("current", q.Number, plan.Env, plan.Member)
+	fact := hosting.PullFact[hosting.Text]("current", q.Number, plan.Env, plan.Project)
 	checked := hosting.Text(fmt.Sprint(plan.ID, " ", tip))
 	if last, err := fact.Load(ctx, r.Facts, q.Site.Repo); err != nil || last == checked {
 		return false, err

@@ -56,7 +56,7 @@ func (r Reader) revisionsOf(client *repository.Client, at place, members []strin
 	for _, name := range members {
 		shown.Sources[name] = "unknown"
 	}
-	return planning.NewRevisions(r.Stage, client, at.Env, at.Member, shown)
+	return planning.NewRevisions(r.Stage, client, at.Env, at.Project, shown)
 }
 
 // changedInputs returns the files of a merge that a place's roots read.

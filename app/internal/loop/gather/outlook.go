@@ -26,12 +26,12 @@ func AddOutlook(ctx context.Context, client *repository.Client, number int, env 
 	if err != nil {
 		return err
 	}
-	in.Held, err = HeldAt(snap, place{Env: env, Member: plan.Member})
+	in.Held, err = HeldAt(snap, place{Env: env, Project: plan.Project})
 	if err != nil {
 		return err
 	}
 	if env.ApplyOnMerge && in.BaseBranch != "" {
-		notice, err := rewriteNotice(ctx, client, snap, place{Env: env, Member: plan.Member}, in.BaseBranch)
+		notice, err := rewriteNotice(ctx, client, snap, place{Env: env, Project: plan.Project}, in.BaseBranch)
 		if err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func AddOutlook(ctx context.Context, client *repository.Client, number int, env 
 		return nil
 	}
 	in.After.Env = env.After[0] // one comparison keeps the note short
-	first, stored := hosting.PlanAt(others, place{Env: project.Env{Name: in.After.Env}, Member: plan.Member})
+	first, stored := hosting.PlanAt(others, place{Env: project.Env{Name: in.After.Env}, Project: plan.Project})
 	switch {
 	case stored:
 		in.After.Document = hosting.KnownChanges(first)
@@ -62,7 +62,7 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	if err != nil {
 		return nil, err
 	}
-	all, err := recording.ShownAmong(ctx, client, comments, env, plan.Member)
+	all, err := recording.ShownAmong(ctx, client, comments, env, plan.Project)
 	if err != nil || len(all) == 0 || all[len(all)-1].Head != plan.Head {
 		return nil, err
 	}
@@ -70,13 +70,13 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	if shown == plan.Report.Digest {
 		return plan.Report.ChangeSet, nil
 	}
-	side, err := guards.ApprovedSide(snap, project.LedgerPrefix(plan.Member), shown, "")
+	side, err := guards.ApprovedSide(snap, project.LedgerPrefix(plan.Project), shown, "")
 	return side.Doc, err
 }
 
 // HeldAt reads which roots of a place are frozen or stopped.
 func HeldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
-	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
 }
 
@@ -85,8 +85,8 @@ func EverHeld(h note.Held) bool { return h.Holds.Version != 0 }
 
 // HoldsKey returns a value that changes when a root of an environment is frozen, stopped or released. It is "" while none is
 // held.
-func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
-	records, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
+func HoldsKey(snap *ledger.Snapshot, projectName, env string) (string, error) {
+	records, err := repository.ReadHolds(snap, project.LedgerPrefix(projectName), env)
 	h := records.Holds
 	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
 		return "", err

@@ -26,7 +26,7 @@ func (r Reader) Pushes(ctx context.Context, client *repository.Client, snap *led
 		if !at.Env.ApplyOnMerge {
 			continue
 		}
-		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func MergesBetween(ctx context.Context, client *repository.Client, snap *ledger.
 	}
 	var merges []record.Merge
 	for _, c := range line {
-		if m, _ := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA); m != nil { // an apply reports an invalid one
+		if m, _ := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, c.SHA); m != nil { // an apply reports an invalid one
 			merges = append(merges, *m)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 
 // rewriteNotice says that a place's branch was rewritten and what follows from that, or returns "".
 func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string) (string, error) {
-	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	if err != nil {
 		return "", nil //nolint:nilerr // an apply reports an invalid record
 	}
@@ -123,7 +123,7 @@ func (m *merge) readNewest(ctx context.Context, line []git.Commit) error {
 	if m.facts.Progress.ByJob {
 		return nil
 	}
-	run, found, err := m.Store.NewestRun(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	run, found, err := m.Store.NewestRun(ctx, m.client.Repo, m.at.Env.Name, m.at.Project)
 	if err != nil || !found || !hosting.HasStopped(run) || repository.IndexOf(line, run.Apply.Report.Head) < 0 {
 		return err
 	}

@@ -20,8 +20,8 @@ import (
 )
 
 // RetryFact stores the failed run that is being retried.
-func RetryFact(env, member string) hosting.Fact[int64] {
-	return hosting.NewFact[int64]("retry", env, member)
+func RetryFact(env, projectName string) hosting.Fact[int64] {
+	return hosting.NewFact[int64]("retry", env, projectName)
 }
 
 func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run) (bool, error) {
@@ -29,11 +29,11 @@ func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run)
 		return false, nil
 	}
 	env := run.Apply.Report.Env
-	member := run.Apply.Member
-	if id, err := RetryFact(env, member).Load(ctx, r.Facts, repo); err != nil || id != run.ID {
+	projectName := run.Apply.Project
+	if id, err := RetryFact(env, projectName).Load(ctx, r.Facts, repo); err != nil || id != run.ID {
 		return false, err
 	}
-	newest, _, err := r.Store.NewestRun(ctx, repo, env, member)
+	newest, _, err := r.Store.NewestRun(ctx, repo, env, projectName)
 	return newest.ID == run.ID, err
 }
 
@@ -61,7 +61,7 @@ func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run
 	retry := r.RetryAdvice(at)
 	v := pullview.View{At: at, RunID: run.ID, Note: note.Input{
 		Report: shown, Story: s, Forge: repo.Instance,
-		RunURL: r.RunURL(run.ID, a.Report.Head), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
+		RunURL: r.RunURL(run.ID, a.Report.Head), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Project, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: runview.Ask(a, policy), Asked: runview.Asked(a), Then: "Once approved, it applies automatically.",
 	}}
 	if retry != hosting.RetryHint {

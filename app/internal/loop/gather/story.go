@@ -108,7 +108,7 @@ func readStoryRun(ctx context.Context, client *repository.Client, run hosting.Ru
 // readPast reads the records from a merge up to a later commit.
 func readPast(ctx context.Context, client *repository.Client, at place, m record.Merge, upTo string) (story.Past, error) {
 	past := story.Past{Merge: m}
-	prefix := project.LedgerPrefix(at.Member)
+	prefix := project.LedgerPrefix(at.Project)
 	snap, err := client.Ledger.Fetched(ctx) // the client's snapshot may be from before the run ended
 	if err != nil {
 		return past, err
@@ -180,7 +180,7 @@ func (known inheritedBy) of(plan hosting.Plan) map[note.Part][]report.Merge {
 }
 
 func inheritedFact(number int, plan hosting.Plan) hosting.Fact[inheritedBy] {
-	return hosting.PullFact[inheritedBy]("inherited", number, plan.Env, plan.Member)
+	return hosting.PullFact[inheritedBy]("inherited", number, plan.Env, plan.Project)
 }
 
 // PullPlan returns a pull request's plan for a reply that asks for its approval, with the earlier merges whose changes it

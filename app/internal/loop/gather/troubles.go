@@ -21,16 +21,16 @@ const (
 	JobTick   = "tick"
 )
 
-// TroubleFact stores why a branch's job fails or waits. member is set only for an apply, and env only for a
+// TroubleFact stores why a branch's job fails or waits. projectName is set only for an apply, and env only for a
 // job of one environment.
-func TroubleFact(kind, branch, env, member string) hosting.Fact[mergestatus.Trouble] {
-	return hosting.NewFact[mergestatus.Trouble]("job", kind, branch, env, member)
+func TroubleFact(kind, branch, env, projectName string) hosting.Fact[mergestatus.Trouble] {
+	return hosting.NewFact[mergestatus.Trouble]("job", kind, branch, env, projectName)
 }
 
 // troubles reads why the jobs that the merge needs are failing or waiting.
 func (m *merge) troubles(ctx context.Context) (all mergestatus.Troubles, err error) {
-	read := func(kind, env, member string) mergestatus.Trouble {
-		t, loadErr := TroubleFact(kind, m.change.BaseBranch, env, member).Load(ctx, m.Facts, m.client.Repo)
+	read := func(kind, env, projectName string) mergestatus.Trouble {
+		t, loadErr := TroubleFact(kind, m.change.BaseBranch, env, projectName).Load(ctx, m.Facts, m.client.Repo)
 		err = errors.Join(err, loadErr)
 		return t
 	}
@@ -41,7 +41,7 @@ func (m *merge) troubles(ctx context.Context) (all mergestatus.Troubles, err err
 	all.Record = read(StageRecord, recordEnv, "")
 	all.Reconcile = read(JobSettle, "", "")
 	all.Tick = read(JobTick, "", "")
-	all.Apply = read(project.StageApply, m.at.Env.Name, m.at.Member)
+	all.Apply = read(project.StageApply, m.at.Env.Name, m.at.Project)
 	return all, err
 }
 
@@ -67,7 +67,7 @@ func (m *merge) idlePools(ctx context.Context) (idle mergestatus.Idle, _ error) 
 	for _, job := range jobs {
 		switch own := job.IsIn(m.at.Env.Name); {
 		case job.Branch != m.change.BaseBranch:
-		case job.Kind == project.StageApply && own && job.Member == m.at.Member:
+		case job.Kind == project.StageApply && own && job.Project == m.at.Project:
 			idle.Apply = job.Pool
 		case job.Kind == StageRecord && own:
 			idle.Record = job.Pool

@@ -15,7 +15,7 @@ func (r Reader) addApplying(ctx context.Context, repo engine.Repo, plan hosting.
 	if len(uncovered) == 0 {
 		return nil
 	}
-	running, err := r.Store.Running(ctx, repo, plan.Env, plan.Member)
+	running, err := r.Store.Running(ctx, repo, plan.Env, plan.Project)
 	if err != nil {
 		return err
 	}

@@ -21,12 +21,12 @@ import (
 
 // UnreadHold returns the announced but unread comments and reviews that hold back the next apply of a place. wait reports
 // that one may still arrive.
-func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branch, env, member string) (held unread.List, wait bool, _ error) {
+func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branch, env, projectName string) (held unread.List, wait bool, _ error) {
 	items, err := r.Unread(ctx, client.Repo)
 	if err != nil || !slices.ContainsFunc(items, func(i unread.Item) bool { return len(i.Stops) > 0 }) {
 		return nil, false, err
 	}
-	next, err := r.NextApply(ctx, client, place{Env: project.Env{Name: env, Branch: branch}, Member: member})
+	next, err := r.NextApply(ctx, client, place{Env: project.Env{Name: env, Branch: branch}, Project: projectName})
 	held, wait = items.Hold(next, r.Now())
 	return held, wait, err
 }
@@ -34,7 +34,7 @@ func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branc
 // NextApply returns the pull requests whose merges or repairs a place would apply now.
 func (r Reader) NextApply(ctx context.Context, client *repository.Client, at place) (unread.Apply, error) {
 	next := unread.Apply{Branch: at.Env.Branch, Env: at.Env.Name}
-	repair, repairErr := repairing.Due(ctx, client, at.Member, at.Env.Name, r.Now())
+	repair, repairErr := repairing.Due(ctx, client, at.Project, at.Env.Name, r.Now())
 	if repair != nil {
 		next.Pulls = append(next.Pulls, repair.PR)
 	}
@@ -58,7 +58,7 @@ func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at pl
 	if !at.Env.ApplyOnMerge {
 		return mergestatus.Wait{}, nil
 	}
-	held, _, err := r.UnreadHold(ctx, client, at.Env.Branch, at.Env.Name, at.Member)
+	held, _, err := r.UnreadHold(ctx, client, at.Env.Branch, at.Env.Name, at.Project)
 	return r.waitFor(held), err
 }
 
@@ -103,7 +103,7 @@ func approvalUnrecorded(ctx context.Context, client *repository.Client, at place
 	if err := errors.Join(commitErr, err); err != nil {
 		return false, err
 	}
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 	return m == nil || recording.ReviewedLate(snap, m), err
 }
 

@@ -20,10 +20,10 @@ import (
 
 // PipelineName names the generated workflow of a place.
 func PipelineName(at place) string {
-	if at.Member == "" {
+	if at.Project == "" {
 		return "chant-pr-" + at.Env.Name
 	}
-	return "chant-pr-" + at.Member + "-" + at.Env.Name
+	return "chant-pr-" + at.Project + "-" + at.Env.Name
 }
 
 // ErrNoWorkflow means that the branch lacks the generated workflow.

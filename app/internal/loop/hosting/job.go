@@ -13,7 +13,7 @@ import (
 
 // Job describes a host that serves one place and has no database: a CI job or a poller.
 type Job struct {
-	Branch, Env, Member string
+	Branch, Env, Project string
 	// Gate and RequireReview are the flags --gate and --require-review, which add to the declaration.
 	Gate          string
 	RequireReview bool
@@ -34,7 +34,9 @@ type Job struct {
 }
 
 // Owns reports whether the host acts on a place. A server, whose Job is nil, acts on all.
-func (j *Job) Owns(env, member string) bool { return j == nil || j.Env == env && j.Member == member }
+func (j *Job) Owns(env, projectName string) bool {
+	return j == nil || j.Env == env && j.Project == projectName
+}
 
 // Logf writes a line of the job's log.
 func (j *Job) Logf(format string, args ...any) {
@@ -51,10 +53,10 @@ func (j *Job) adjust(places []place) ([]place, error) {
 		return nil, repository.Refusef("env %q is not declared for branch %s", j.Env, j.Branch)
 	}
 	own := places[i]
-	own.Member = j.Member
+	own.Project = j.Project
 	own.Env.Gate = cmp.Or(j.Gate, own.Env.Gate)
 	own.Env.RequireReview = own.Env.RequireReview || j.RequireReview
-	return append([]place{own}, slices.DeleteFunc(places, func(at place) bool { return j.Owns(at.Env.Name, at.Member) })...), nil
+	return append([]place{own}, slices.DeleteFunc(places, func(at place) bool { return j.Owns(at.Env.Name, at.Project) })...), nil
 }
 
 // JobPlace returns the declaration, and the place of the host's job.

@@ -16,7 +16,7 @@ func (h *Host) NoteMarker(at place) string {
 	if h.HasCombinedNote(at) {
 		return note.PullMarker
 	}
-	return project.NoteMarker(at.Env.Name, at.Member)
+	return project.NoteMarker(at.Env.Name, at.Project)
 }
 
 // StatusName returns the name of the status that shows a stage of a place.

@@ -26,7 +26,7 @@ func (h *Host) Awaited(ctx context.Context, repo engine.Repo, a *applying.Apply)
 		return nil, nil
 	}
 	for _, commit := range applying.Awaited(a) {
-		runs, err := h.Store.RunsAt(ctx, repo, a.Report.Env, a.Member, commit)
+		runs, err := h.Store.RunsAt(ctx, repo, a.Report.Env, a.Project, commit)
 		if err != nil {
 			return nil, err
 		}
@@ -57,11 +57,11 @@ func DueBehind(commit string, at place, running []Run) mergestatus.Due {
 
 // RunOf returns the ID of the running apply that includes a merge. It is 0 unless several applies are running in the place.
 func (h *Host) RunOf(ctx context.Context, repo engine.Repo, at place, merge string) (id int64, _ error) {
-	running, err := h.Store.Running(ctx, repo, at.Env.Name, at.Member)
+	running, err := h.Store.Running(ctx, repo, at.Env.Name, at.Project)
 	if err != nil || len(running) < 2 {
 		return 0, err
 	}
-	own, _, err := h.Store.RunCarrying(ctx, repo, at.Env.Name, at.Member, merge)
+	own, _, err := h.Store.RunCarrying(ctx, repo, at.Env.Name, at.Project, merge)
 	if own.Status != RunRunning {
 		return 0, err
 	}

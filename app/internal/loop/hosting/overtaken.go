@@ -10,6 +10,6 @@ type Overtaken struct {
 }
 
 // OvertakenFact stores a place's Overtaken.
-func OvertakenFact(env, member string) Fact[Overtaken] {
-	return NewFact[Overtaken]("overtaken", env, member)
+func OvertakenFact(env, projectName string) Fact[Overtaken] {
+	return NewFact[Overtaken]("overtaken", env, projectName)
 }

@@ -13,8 +13,8 @@ import (
 
 // GreenTarget returns the newest green commit of a place, or the zero Target if none could apply.
 func (h *Host) GreenTarget(ctx context.Context, client *repository.Client, at place) (applying.Target, error) {
-	in := applying.ApplyInput{Site: client, Branch: at.Env.Branch, Env: at.Env.Name, Member: at.Member}
-	if j := h.Job; j != nil && j.Owns(at.Env.Name, at.Member) {
+	in := applying.ApplyInput{Site: client, Branch: at.Env.Branch, Env: at.Env.Name, Project: at.Project}
+	if j := h.Job; j != nil && j.Owns(at.Env.Name, at.Project) {
 		if j.Applying != nil {
 			return *j.Applying, nil
 		}
@@ -43,7 +43,7 @@ func (h *Host) UnappliedTarget(ctx context.Context, client *repository.Client, a
 
 // MainlineAt returns the line of commits that a place deploys, which may differ from git's first parents. snap may be nil.
 func MainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repository.Mainline {
-	return repository.MainlineOf(client, snap, at.Env.Name, at.Member)
+	return repository.MainlineOf(client, snap, at.Env.Name, at.Project)
 }
 
 // place is one workspace project in one environment. Each has its own plans, applies and statuses.
@@ -85,5 +85,5 @@ func UnlessGone(err error) error {
 
 // PlaceOf returns the name of a place.
 func PlaceOf(at place) mergestatus.Place {
-	return mergestatus.Place{Env: at.Env.Name, Member: at.Member}
+	return mergestatus.Place{Env: at.Env.Name, Project: at.Project}
 }

@@ -22,10 +22,10 @@ type Pools interface {
 
 // Stranded is a queued job whose pool has no worker. Without an Env, it is for all environments.
 type Stranded struct {
-	Pool, Kind          string
-	Branch, Env, Member string
-	Number              int
-	Head                string
+	Pool, Kind           string
+	Branch, Env, Project string
+	Number               int
+	Head                 string
 }
 
 // IsIn reports whether the job is for an environment.

@@ -16,7 +16,7 @@ type CancelFilter struct {
 	Number      int
 	Branch, Env string    // of applies; empty matches all
 	Before      time.Time // only jobs queued earlier; zero matches all
-	Member      *string   // the project of applies; nil matches all
+	Project     *string   // the project of applies; nil matches all
 	Run         int64     // the stored run of one apply; zero matches all
 }
 
@@ -52,21 +52,21 @@ type Scheduler interface {
 	QueueRecord(ctx context.Context, repo engine.Repo, branch, tip string) error
 	// QueueTick queues the job that reads the checks of a branch's commits, and tags the green ones.
 	QueueTick(ctx context.Context, repo engine.Repo, branch string) error
-	QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error
+	QueueApply(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string) error
 	// QueueBeside is QueueApply for an apply that does not wait for the running ones. newest is the ID of the newest run.
-	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error
+	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string, newest int64) error
 	// IsApplying reports whether an apply job of a place is running. Such a job wakes its branch when it ends.
-	IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error)
+	IsApplying(ctx context.Context, repo engine.Repo, env, projectName string) (bool, error)
 }
 
 // Requests queues the jobs that a user asks for, even if they have run before.
 type Requests interface {
 	RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error
 	// RequestApply resumes every stopped root of a place.
-	RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error
+	RequestApply(ctx context.Context, repo engine.Repo, branch, env, projectName string) error
 	// RequestRoots is RequestApply that resumes only some roots, which may be none.
-	RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error
-	RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error
+	RequestRoots(ctx context.Context, repo engine.Repo, branch, env, projectName string, roots []string) error
+	RequestDrift(ctx context.Context, repo engine.Repo, env, projectName string) error
 	// RetrySetAside starts the jobs that were postponed because the server crashed while they ran, and returns their number.
 	RetrySetAside(ctx context.Context, repo engine.Repo) (int, error)
 }
@@ -92,9 +92,9 @@ type Canceller interface {
 // Announcer sends notifications to the operator's channels.
 type Announcer interface {
 	// AnnounceRecorded announces the roots that the run with a token has applied, unless it has done so before.
-	AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error
+	AnnounceRecorded(ctx context.Context, repo engine.Repo, projectName, token string, changes record.Changes) error
 	// AnnounceStall announces a merged pull request that is not applied, for no known reason.
-	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error
+	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, projectName string) error
 }
 
 // SubjectKind is the kind of a Subject.

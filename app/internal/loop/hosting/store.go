@@ -28,7 +28,7 @@ func KnownChanges(p Plan) *changeset.Document {
 
 // PlanAt finds the plan of a place.
 func PlanAt(plans []Plan, at place) (Plan, bool) {
-	i := slices.IndexFunc(plans, func(p Plan) bool { return p.Env == at.Env.Name && p.Member == at.Member })
+	i := slices.IndexFunc(plans, func(p Plan) bool { return p.Env == at.Env.Name && p.Project == at.Project })
 	if i < 0 {
 		return Plan{}, false
 	}
@@ -41,7 +41,7 @@ type Plan struct {
 
 	ID        int64
 	Env       string
-	Member    string
+	Project   string
 	Head      string
 	BaseTip   string
 	Report    report.Report
@@ -56,7 +56,7 @@ type Plan struct {
 
 // QuestionOf returns the input for deciding whether a plan is approved.
 func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy guards.Policy, who *repository.Approvers) recording.PullQuestion {
-	return recording.PullQuestion{Site: client, Policy: policy, Member: p.Member, Number: change.Number, Plan: p.StoredPlan, Who: who}
+	return recording.PullQuestion{Site: client, Policy: policy, Project: p.Project, Number: change.Number, Plan: p.StoredPlan, Who: who}
 }
 
 // Store reads a server's database. A host without one has NoStore.
@@ -74,20 +74,20 @@ type PlanStore interface {
 	// PlannedBefore lists the plan that each place had at a time, whatever its head.
 	PlannedBefore(ctx context.Context, repo engine.Repo, number int, baseBranch string, t time.Time) ([]Plan, error)
 	// Earlier lists the plans that the current one replaced, newest first.
-	Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]Plan, error)
+	Earlier(ctx context.Context, repo engine.Repo, number int, env, projectName string, current digest.Digest) ([]Plan, error)
 	// PlanRequested reports whether a user has asked for a plan of a head.
 	PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error)
 }
 
 // RunStore reads the applies of a place.
 type RunStore interface {
-	NewestRun(ctx context.Context, repo engine.Repo, env, member string) (Run, bool, error)
+	NewestRun(ctx context.Context, repo engine.Repo, env, projectName string) (Run, bool, error)
 	// RunCarrying returns the newest apply that includes a merge commit.
-	RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (Run, bool, error)
+	RunCarrying(ctx context.Context, repo engine.Repo, env, projectName, merge string) (Run, bool, error)
 	// Running lists the applies that have not ended, oldest first.
-	Running(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error)
+	Running(ctx context.Context, repo engine.Repo, env, projectName string) ([]Run, error)
 	// RunsAt lists the applies of a commit, oldest first.
-	RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]Run, error)
+	RunsAt(ctx context.Context, repo engine.Repo, env, projectName, commit string) ([]Run, error)
 }
 
 // AuditRow is one decision.

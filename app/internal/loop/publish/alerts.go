@@ -130,7 +130,7 @@ func alertFacts(forge engine.Instance, change engine.Change, views []pullview.Vi
 
 // AlertPlace returns the facts that decide which alerts of a merged pull request have ended in a view's place.
 func AlertPlace(v pullview.View, number int) alerts.Place {
-	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Member), Lease: project.LeaseKey(v.At.Env.Name, v.At.Member)}
+	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Project), Lease: project.LeaseKey(v.At.Env.Name, v.At.Project)}
 	switch {
 	case v.Standing.State == mergestatus.Superseded:
 		at.Outcome = alerts.Superseded

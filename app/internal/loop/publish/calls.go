@@ -33,7 +33,7 @@ func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, ch
 			own[root] = reason.String()
 		}
 	}
-	prefix := alerts.StopPrefix(change.Number, v.At.Env.Name, v.At.Member)
+	prefix := alerts.StopPrefix(change.Number, v.At.Env.Name, v.At.Project)
 	known, err := w.loadAlerts(ctx, client.Repo, change.Number)
 	if _, fresh := known.Set.NextStop(prefix, own); err != nil || len(fresh) == 0 {
 		return err

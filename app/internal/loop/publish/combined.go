@@ -18,18 +18,18 @@ import (
 // showCombined sets the status that sums up the plans in all environments of each workspace project. It cannot succeed while
 // a view is missing.
 func (w Writer) showCombined(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) (err error) {
-	byMember := map[string][]place{}
+	byProject := map[string][]place{}
 	known := map[string]pullview.Status{}
 	current := slices.ContainsFunc(views, func(v pullview.View) bool { return !v.Former })
 	for _, v := range views {
 		if v.At.WithEnv && (!v.Former || !current) {
-			byMember[v.At.Member] = append(byMember[v.At.Member], v.At)
+			byProject[v.At.Project] = append(byProject[v.At.Project], v.At)
 			if len(v.Statuses) > 0 && v.Statuses[0].Stage == project.StagePlan && (complete || v.Statuses[0].State != note.Success) {
 				known[v.At.Context(project.StagePlan)] = v.Statuses[0]
 			}
 		}
 	}
-	for _, places := range byMember {
+	for _, places := range byProject {
 		if slices.ContainsFunc(places, func(at place) bool { return known[at.Context(project.StagePlan)].State != "" }) {
 			err = errors.Join(err, w.combine(ctx, client, change, places, known, slices.ContainsFunc(views, func(v pullview.View) bool { return v.Declined })))
 		}
@@ -52,7 +52,7 @@ func (w Writer) CombineAfter(ctx context.Context, client *repository.Client, cha
 	}
 	var places []place
 	for _, env := range b.EnvsOf(change.BaseBranch, w.DefaultEnv) {
-		places = append(places, place{Env: env, Member: at.Member, WithEnv: true})
+		places = append(places, place{Env: env, Project: at.Project, WithEnv: true})
 	}
 	if len(places) < 2 {
 		return nil

@@ -24,7 +24,7 @@ func partsFact(sha string) hosting.Fact[parts] {
 	return hosting.NewFact[parts]("parts", sha)
 }
 
-func partName(at place) string { return pullview.NameOf(at.Env.Name, at.Member) }
+func partName(at place) string { return pullview.NameOf(at.Env.Name, at.Project) }
 
 // SetStatus sets a status that is about a commit, not a pull request.
 func (w Writer) SetStatus(ctx context.Context, client *repository.Client, sha string, at place, s pullview.Status, url string) error {

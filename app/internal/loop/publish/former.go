@@ -32,7 +32,7 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 		if v.Finalized || v.Former || len(v.Statuses) == 0 {
 			continue
 		}
-		present[v.At.Member] = append(present[v.At.Member], v.At)
+		present[v.At.Project] = append(present[v.At.Project], v.At)
 		known[v.At.Context(project.StageApply)] = v.Statuses[0]
 	}
 	for _, v := range views {
@@ -43,16 +43,16 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 		}
 	}
 	for _, places := range present {
-		if places[0].WithEnv && (hadCombined && places[0].Member == "" || hadOneEnv(ctx, client, change)) {
+		if places[0].WithEnv && (hadCombined && places[0].Project == "" || hadOneEnv(ctx, client, change)) {
 			former = append(former, pullview.CombinedPlace(places[0]))
 		}
 	}
 	for _, at := range former {
 		inUse := slices.ContainsFunc(views, func(v pullview.View) bool { return v.At.Context(project.StageApply) == at.Context(project.StageApply) })
-		if inUse || len(present[at.Member]) == 0 && claimAt(at).State != note.Pending {
+		if inUse || len(present[at.Project]) == 0 && claimAt(at).State != note.Pending {
 			continue
 		}
-		worst := worstStatus(present[at.Member], func(at place) pullview.Status { return known[at.Context(project.StageApply)] })
+		worst := worstStatus(present[at.Project], func(at place) pullview.Status { return known[at.Context(project.StageApply)] })
 		worst.Stage = project.StageApply
 		err = errors.Join(err, w.SetPullStatus(ctx, client, change, at, worst))
 	}

@@ -50,12 +50,12 @@ func HistoryFact(number int, v pullview.View) hosting.Fact[History] {
 // those of CI jobs, because their views do not tell.
 func unplannedIn(views []pullview.View, except place) (names []string) {
 	for _, v := range views {
-		if v.Done || v.Former || v.At.Env.InCI() || v.IsAt(except.Env.Name, except.Member) {
+		if v.Done || v.Former || v.At.Env.InCI() || v.IsAt(except.Env.Name, except.Project) {
 			continue
 		}
 		awaited := v.Note.Progress != "" && len(v.Statuses) > 0 && v.Statuses[0].State != note.Success
 		if awaited || v.Note.Report.Status == report.PlanFailed {
-			names = lists.Union(names, []string{pullview.NameOf(v.At.Env.Name, v.At.Member)})
+			names = lists.Union(names, []string{pullview.NameOf(v.At.Env.Name, v.At.Project)})
 		}
 	}
 	return names
@@ -226,7 +226,7 @@ func (w Writer) postedNote(ctx context.Context, client *repository.Client, numbe
 }
 
 func shows(body string, v pullview.View) bool {
-	shown := note.ParseShownIn(body, v.At.Env.Name, v.At.Member)
+	shown := note.ParseShownIn(body, v.At.Env.Name, v.At.Project)
 	return len(shown) > 0 && digest.Same(shown[len(shown)-1].Digest, v.Plan.Report.Digest)
 }
 

@@ -57,7 +57,7 @@ func (w Writer) Publish(ctx context.Context, client *repository.Client, change e
 // isRepeated reports whether an earlier view is of the same place. A place can have statuses under two names, but it has one
 // note and one stored state.
 func isRepeated(views []pullview.View, i int) bool {
-	return slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(views[i].At.Env.Name, views[i].At.Member) })
+	return slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(views[i].At.Env.Name, views[i].At.Project) })
 }
 
 // showOneNote writes the combined note and the statuses, and returns the views whose states are to be stored.
@@ -113,7 +113,7 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 	if v.KeepNote {
 		return w.ShowStatuses(ctx, client, change, v)
 	}
-	last, _ := pullview.StateAt(before, v.At.Env.Name, v.At.Member)
+	last, _ := pullview.StateAt(before, v.At.Env.Name, v.At.Project)
 	if w.ByJob(pullview.PlaceOf(last)) {
 		if err := w.retireOthers(ctx, client, change.Number, v.Note.Marker, movedToServer); err != nil {
 			return err

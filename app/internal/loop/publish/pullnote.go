@@ -30,7 +30,7 @@ type pull struct {
 // isWhole reports whether every place has a view or a stored result. A combined note that lacked one could hide a destroy.
 func (p *pull) isWhole() bool {
 	lacks := func(at place) bool {
-		return !slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.IsAt(at.Env.Name, at.Member) })
+		return !slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.IsAt(at.Env.Name, at.Project) })
 	}
 	offers := func(v pullview.View) bool { return v.Note.Progress == "" && p.change.State == engine.Open }
 	if p.complete {
@@ -86,7 +86,7 @@ func (p *pull) wantsNote(ctx context.Context) (bool, error) {
 		if shows && !pullview.Untouched(v.Note) {
 			return p.isWhole(), nil
 		}
-		last, _ := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member)
+		last, _ := pullview.StateAt(p.before, v.At.Env.Name, v.At.Project)
 		if shows && last.PlanID != v.Plan.ID {
 			newPlan = true
 		}
@@ -132,7 +132,7 @@ func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error)
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {
 			return nil, err
 		}
-		v.Note.Shown = note.ParseShownIn(old.Body, v.At.Env.Name, v.At.Member)
+		v.Note.Shown = note.ParseShownIn(old.Body, v.At.Env.Name, v.At.Project)
 	}
 	return histories, nil
 }
@@ -144,7 +144,7 @@ func (p *pull) wasNeverShown(ctx context.Context, v pullview.View, absent func()
 	if err := errors.Join(separateErr, err); err != nil || separate {
 		return false, err
 	}
-	if last, found := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member); written && (!found || last.PlanID == 0) {
+	if last, found := pullview.StateAt(p.before, v.At.Env.Name, v.At.Project); written && (!found || last.PlanID == 0) {
 		return true, nil
 	}
 	return absent()
@@ -173,7 +173,7 @@ func (p *pull) retireSeparate(ctx context.Context) (err error) {
 	const why = "This pull request now has one note for all environments."
 	for _, i := range p.inNote() {
 		v := p.views[i]
-		last, _ := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member)
+		last, _ := pullview.StateAt(p.before, v.At.Env.Name, v.At.Project)
 		switch {
 		case v.KeepNote, v.IsSettled(p.before):
 		case p.ByJob(pullview.PlaceOf(last)):
@@ -257,7 +257,7 @@ func (p *pull) claimNamed(name, stage string, combined Claim) Claim {
 	}
 	for _, v := range p.views {
 		i := slices.IndexFunc(v.Statuses, func(s pullview.Status) bool { return s.Stage == stage && v.At.Context(stage) == name })
-		switch last, found := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member); {
+		switch last, found := pullview.StateAt(p.before, v.At.Env.Name, v.At.Project); {
 		case i >= 0 && v.Finalized && found:
 			return Claim{State: note.Success, Description: last.Status, URL: combined.URL}
 		case i >= 0:

@@ -30,7 +30,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 	states := make([]pullview.PullState, 0, len(views))
 	for _, v := range views {
 		state := pullview.PullState{
-			Env: v.At.Env.Name, Member: v.At.Member, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
+			Env: v.At.Env.Name, Project: v.At.Project, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.Note), PlanID: v.Plan.ID, RunID: v.RunID, Done: v.Done, Former: v.Former, Execution: v.At.Env.Execution,
 			Superseded: v.Standing.State == mergestatus.Superseded, Result: v.Standing.State, Unconfirmed: v.Standing.Unconfirmed, Row: v.Row, Resumable: v.Resumable(),
 		}
@@ -44,7 +44,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 		states = append(states, state.Completed()) // as it will be read, for the comparison below
 	}
 	for _, old := range before {
-		if _, found := pullview.StateAt(states, old.Env, old.Member); !found {
+		if _, found := pullview.StateAt(states, old.Env, old.Project); !found {
 			states = append(states, old)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 func (w Writer) ShowMerged(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) (err error) {
 	s := pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "merged; its state could not be read yet, retrying"}
 	for _, state := range before {
-		if !state.Closed && !state.Former && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(state.Env, state.Member) }) {
+		if !state.Closed && !state.Former && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(state.Env, state.Project) }) {
 			err = errors.Join(err, w.SetPullStatus(ctx, client, change, pullview.PlaceOf(state), s))
 		}
 	}

@@ -31,16 +31,16 @@ func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change
 		if v.Done || recordedOnly {
 			continue
 		}
-		u := pullview.Unapplied{Env: v.At.Env.Name, Member: v.At.Member, Reason: v.Standing.Reason, Status: v.Standing.Summary, Title: change.Title, MergedAt: mergedAt}
+		u := pullview.Unapplied{Env: v.At.Env.Name, Project: v.At.Project, Reason: v.Standing.Reason, Status: v.Standing.Summary, Title: change.Title, MergedAt: mergedAt}
 		if !slices.ContainsFunc(before, func(old pullview.Unapplied) bool {
-			return old.Env == u.Env && old.Member == u.Member && old.Reason == u.Reason
+			return old.Env == u.Env && old.Project == u.Project && old.Reason == u.Reason
 		}) {
 			err = errors.Join(err, w.announceWait(ctx, client, change, v, u))
 		}
 		now = append(now, u)
 	}
 	for _, old := range before {
-		if !complete && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(old.Env, old.Member) }) {
+		if !complete && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(old.Env, old.Project) }) {
 			now = append(now, old)
 		}
 	}
@@ -61,5 +61,5 @@ func (w Writer) announceWait(ctx context.Context, client *repository.Client, cha
 		return nil
 	}
 	w.Fault(ctx, fmt.Errorf("#%d is merged and green, no apply in %s includes it, and none is due", change.Number, u.Env))
-	return w.Queue.AnnounceStall(ctx, client.Repo, change.Number, change.MergeCommit, u.Env, u.Member)
+	return w.Queue.AnnounceStall(ctx, client.Repo, change.Number, change.MergeCommit, u.Env, u.Project)
 }

@@ -11,22 +11,22 @@ import (
 )
 
 // NameOf returns a place's name as statuses and pages show it.
-func NameOf(env, member string) string { return path.Join(env, member) }
+func NameOf(env, projectName string) string { return path.Join(env, projectName) }
 
 // CombinedStatus returns a pull request's one status of a stage. ok is false while a place lacks its own.
 func CombinedStatus(stage string, views []View, before []PullState, pull note.Pull) (_ Status, ok bool) {
 	var parts []mergestatus.Part
-	add := func(env, member string, s Status) {
-		parts = append(parts, mergestatus.Part{Name: NameOf(env, member), Status: mergestatus.Status{Outcome: s.State, Summary: s.Description}})
+	add := func(env, projectName string, s Status) {
+		parts = append(parts, mergestatus.Part{Name: NameOf(env, projectName), Status: mergestatus.Status{Outcome: s.State, Summary: s.Description}})
 	}
 	stored := Results(views, before)
 	for _, v := range Shown(views, before) {
 		i := slices.IndexFunc(v.Statuses, func(s Status) bool { return s.Stage == stage })
-		switch last, _ := StateAt(before, v.At.Env.Name, v.At.Member); {
+		switch last, _ := StateAt(before, v.At.Env.Name, v.At.Project); {
 		case v.Finalized:
 			stored = append(stored, last)
 		case i >= 0:
-			add(v.At.Env.Name, v.At.Member, v.Statuses[i])
+			add(v.At.Env.Name, v.At.Project, v.Statuses[i])
 		case !v.Former:
 			return Status{}, false
 		}
@@ -37,7 +37,7 @@ func CombinedStatus(stage string, views []View, before []PullState, pull note.Pu
 	own := parts
 	parts = nil
 	for _, s := range stored {
-		add(s.Env, s.Member, Status{State: note.Success, Description: s.Status})
+		add(s.Env, s.Project, Status{State: note.Success, Description: s.Status})
 	}
 	parts = append(parts, own...)
 	s := mergestatus.Combine(parts, len(parts))

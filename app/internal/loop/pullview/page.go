@@ -29,9 +29,9 @@ func PageFact(number int) hosting.Fact[Page] {
 
 // Event is something that has happened to a pull request. Env is "" if it concerns the whole.
 type Event struct {
-	At     time.Time `json:"at"`
-	Env    string    `json:"env,omitempty"`
-	Member string    `json:"member,omitempty"`
+	At      time.Time `json:"at"`
+	Env     string    `json:"env,omitempty"`
+	Project string    `json:"member,omitempty"`
 	// Text is Markdown.
 	Text string `json:"text"`
 	URL  string `json:"url,omitempty"`
@@ -53,11 +53,11 @@ func (p Page) Timeline(change engine.Change, views []View, before []PullState, n
 		events = append(events, Event{At: now, Text: "reopened"})
 	}
 	for _, v := range Shown(views, before) {
-		last, _ := StateAt(before, v.At.Env.Name, v.At.Member)
+		last, _ := StateAt(before, v.At.Env.Name, v.At.Project)
 		told := cmp.Or(lastApproval(events, v.At), approvalEvent(last.Row))
 		for _, e := range v.eventsSince(last, told, change.State == engine.Open, now) {
 			e.Env = v.At.Env.Name
-			e.Member = v.At.Member
+			e.Project = v.At.Project
 			e.URL = v.Row.URL
 			if !slices.Contains(events, e) { // its states may have failed to be stored
 				events = append(events, e)
@@ -93,7 +93,7 @@ const (
 func lastApproval(events []Event, at place) string {
 	for _, e := range slices.Backward(events) {
 		aboutApproval := strings.HasPrefix(e.Text, approvedEvent) || e.Text == unapprovedEvent
-		if aboutApproval && e.Env == at.Env.Name && e.Member == at.Member {
+		if aboutApproval && e.Env == at.Env.Name && e.Project == at.Project {
 			return e.Text
 		}
 	}

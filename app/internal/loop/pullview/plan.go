@@ -74,5 +74,5 @@ func (v View) IsCoveredBy(earlier hosting.Plan) bool {
 
 // CombinedPlace names the status that sums up a project's environments.
 func CombinedPlace(at repository.StatusPlace) repository.StatusPlace {
-	return repository.StatusPlace{Member: at.Member}
+	return repository.StatusPlace{Project: at.Project}
 }

@@ -28,7 +28,7 @@ func FormOf(views []View, before []PullState) project.Combined {
 
 // IsSettled reports that a view only repeats a result whose plan or run has been deleted since it was shown.
 func (v View) IsSettled(before []PullState) bool {
-	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+	last, found := StateAt(before, v.At.Env.Name, v.At.Project)
 	hasContent := v.Plan.ID != 0 || v.RunID != 0 || v.MustNote
 	if hasContent || !v.Done {
 		return false
@@ -41,7 +41,7 @@ func (v View) IsSettled(before []PullState) bool {
 
 // WithRow adds the view's row in the table of a combined note. A final result keeps the text that it was shown with.
 func (v View) WithRow(before []PullState) View {
-	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+	last, found := StateAt(before, v.At.Env.Name, v.At.Project)
 	v.Row = note.RowOf(v.rowNote(), v.phase())
 	v.Row.After = strings.Join(v.At.Env.After, " ")
 	if !v.isDeclared() {
@@ -122,7 +122,7 @@ func (v View) rowNote() note.Input {
 		in.Report.Message = v.Message
 	}
 	if v.Standing.State == mergestatus.Superseded { // its plan will not apply
-		in.Report = report.Report{Stage: report.Apply, Env: v.At.Env.Name, Member: v.At.Member}
+		in.Report = report.Report{Stage: report.Apply, Env: v.At.Env.Name, Project: v.At.Project}
 		in.Story.Inherited = nil
 	}
 	return in
@@ -147,12 +147,12 @@ func Shown(views []View, before []PullState) (shown []View) {
 	current := slices.ContainsFunc(views, func(v View) bool { return !v.Former })
 	declared := slices.ContainsFunc(views, View.isDeclared)
 	for _, v := range views {
-		last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+		last, found := StateAt(before, v.At.Env.Name, v.At.Project)
 		switch {
 		case v.Former && current && v.Standing.State == "":
 		case !v.Former && declared && !v.isDeclared():
 		case v.Finalized && (!found || last.Former):
-		case slices.ContainsFunc(shown, func(other View) bool { return other.IsAt(v.At.Env.Name, v.At.Member) }):
+		case slices.ContainsFunc(shown, func(other View) bool { return other.IsAt(v.At.Env.Name, v.At.Project) }):
 		default:
 			shown = append(shown, v)
 		}
@@ -163,19 +163,19 @@ func Shown(views []View, before []PullState) (shown []View) {
 // Results returns the stored states of the places in which a merged pull request has finished, and that have no view.
 func Results(views []View, before []PullState) []PullState {
 	return slices.DeleteFunc(slices.Clone(before), func(s PullState) bool {
-		return !isFinal(s) || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(s.Env, s.Member) })
+		return !isFinal(s) || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(s.Env, s.Project) })
 	})
 }
 
 // Places returns the sections of a combined note. The views must have their rows.
 func Places(views []View, before []PullState) (places []note.Place) {
 	for _, s := range Results(views, before) {
-		places = append(places, rowOnly(s.Env, s.Member, s.Row))
+		places = append(places, rowOnly(s.Env, s.Project, s.Row))
 	}
 	for _, v := range Shown(views, before) {
 		at := note.Place{Input: v.rowNote(), Row: v.Row}
 		if v.At.Env.InCI() || v.Finalized && v.phase() != v.Row.Phase {
-			at = rowOnly(v.At.Env.Name, v.At.Member, v.Row)
+			at = rowOnly(v.At.Env.Name, v.At.Project, v.Row)
 		}
 		at.Step = v.step()
 		places = append(places, at)
@@ -183,6 +183,6 @@ func Places(views []View, before []PullState) (places []note.Place) {
 	return places
 }
 
-func rowOnly(env, member string, row note.Row) note.Place {
-	return note.Place{Row: row, Input: note.Input{Progress: string(row.Phase), Report: report.Report{Env: env, Member: member}}}
+func rowOnly(env, projectName string, row note.Row) note.Place {
+	return note.Place{Row: row, Input: note.Input{Progress: string(row.Phase), Report: report.Report{Env: env, Project: projectName}}}
 }

@@ -31,7 +31,7 @@ func PushesFact(branch string) hosting.Fact[Standings] {
 
 // PendingFact stores the commits of a place whose statuses have not succeeded.
 func PendingFact(at place) hosting.Fact[[]string] {
-	return hosting.NewFact[[]string]("pending", at.Env.Name, at.Member)
+	return hosting.NewFact[[]string]("pending", at.Env.Name, at.Project)
 }
 
 // Waits reports whether the pull request waits in any place.
@@ -41,9 +41,9 @@ func (s Standings) Waits() bool {
 
 // Unapplied is a merged pull request that waits in one environment and project. It is stored for operators.
 type Unapplied struct {
-	Env    string             `json:"env"`
-	Member string             `json:"member,omitempty"`
-	Reason mergestatus.Reason `json:"reason"`
+	Env     string             `json:"env"`
+	Project string             `json:"member,omitempty"`
+	Reason  mergestatus.Reason `json:"reason"`
 	// Status is the commit status's description.
 	Status   string    `json:"status"`
 	Title    string    `json:"title,omitempty"`

@@ -35,7 +35,7 @@ func UnsettledPlaces(states []PullState) (places []repository.StatusPlace) {
 // It is stored so that pages need not call the forge.
 type PullState struct {
 	Env        string `json:"env"`
-	Member     string `json:"member,omitempty"`
+	Project    string `json:"member,omitempty"`
 	WithEnv    bool   `json:"withEnv,omitempty"`
 	Head       string `json:"head"`
 	BaseBranch string `json:"baseBranch"`
@@ -99,7 +99,7 @@ func AskedGate(in note.Input) PullGate {
 
 // PlaceOf returns a state's environment and project.
 func PlaceOf(p PullState) repository.StatusPlace {
-	return place{Env: project.Env{Name: p.Env, Execution: p.Execution, Combined: p.Combined}, Member: p.Member, WithEnv: p.WithEnv}
+	return place{Env: project.Env{Name: p.Env, Execution: p.Execution, Combined: p.Combined}, Project: p.Project, WithEnv: p.WithEnv}
 }
 
 // StatesFact stores the last published states of a pull request.
@@ -108,9 +108,9 @@ func StatesFact(number int) hosting.Fact[[]PullState] {
 }
 
 // StateAt finds the state of one environment and project.
-func StateAt(states []PullState, env, member string) (PullState, bool) {
+func StateAt(states []PullState, env, projectName string) (PullState, bool) {
 	for _, s := range states {
-		if s.Env == env && s.Member == member {
+		if s.Env == env && s.Project == projectName {
 			return s, true
 		}
 	}
@@ -139,7 +139,7 @@ func (v View) UnlessEnded(states []PullState) View {
 // hasEnded reports whether a merged pull request is not shown again in a view's place. It is final there, or it
 // had finished everywhere before that environment was added or got its name back.
 func hasEnded(v View, states []PullState) bool {
-	last, shown := StateAt(states, v.At.Env.Name, v.At.Member)
+	last, shown := StateAt(states, v.At.Env.Name, v.At.Project)
 	finished := len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
 	addedLater := !shown && v.Predates
 	renamedBack := last.Former && slices.ContainsFunc(states, isFinal)
@@ -155,7 +155,7 @@ func WithFormer(views []View, before []PullState, change engine.Change) []View {
 	all := slices.Clone(views)
 	for _, old := range before {
 		ended := old.finished() && change.State == engine.Merged // its result stays true
-		if ended || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(old.Env, old.Member) }) {
+		if ended || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(old.Env, old.Project) }) {
 			continue
 		}
 		state := note.Success // a place that was removed must not block the merge

@@ -50,8 +50,8 @@ type Status struct{ Stage, State, Description string }
 // ProgressView is a state that one line describes.
 func ProgressView(at place, stage, state, description string) View {
 	return View{At: at, Statuses: []Status{{stage, state, description}}, Note: note.Input{
-		Marker: project.NoteMarker(at.Env.Name, at.Member), Progress: description,
-		Report: report.Report{Stage: report.Stage(stage), Env: at.Env.Name, Member: at.Member},
+		Marker: project.NoteMarker(at.Env.Name, at.Project), Progress: description,
+		Report: report.Report{Stage: report.Stage(stage), Env: at.Env.Name, Project: at.Project},
 	}}
 }
 
@@ -88,4 +88,6 @@ func Untouched(in note.Input) bool {
 }
 
 // IsAt reports whether the view is of an environment and project.
-func (v View) IsAt(env, member string) bool { return v.At.Env.Name == env && v.At.Member == member }
+func (v View) IsAt(env, projectName string) bool {
+	return v.At.Env.Name == env && v.At.Project == projectName
+}

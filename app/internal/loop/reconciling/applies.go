@@ -33,8 +33,8 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 
 func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, at place, unrecorded []git.Commit) error {
 	commit, due, dueErr := r.Reader().ApplyDue(ctx, client, at)
-	running, runningErr := r.Store.Running(ctx, client.Repo, at.Env.Name, at.Member)
-	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
+	running, runningErr := r.Store.Running(ctx, client.Repo, at.Env.Name, at.Project)
+	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Project)
 	queue := due
 	err = errors.Join(dueErr, runningErr, err)
 	if err == nil && found && run.Apply.Report.Head == commit && !due {
@@ -50,7 +50,7 @@ func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, 
 	case len(running) > 0:
 		err = r.queueWhileRunning(ctx, client, at, cmp.Or(commit, run.Apply.Report.Head), due, run, running)
 	case queue:
-		err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
+		err = r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Project, commit)
 	}
 	if err == nil {
 		err = r.queueRepair(ctx, client, at)
@@ -70,7 +70,7 @@ func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, 
 
 // queueRepair queues an apply job, because each of those first runs the repairs that are due.
 func (r *Reconciler) queueRepair(ctx context.Context, client *repository.Client, at place) error {
-	due, err := repairing.Due(ctx, client, at.Member, at.Env.Name, r.Now())
+	due, err := repairing.Due(ctx, client, at.Project, at.Env.Name, r.Now())
 	if due == nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (r *Reconciler) queueRepair(ctx context.Context, client *repository.Client,
 	if err != nil {
 		return err
 	}
-	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, tip)
+	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Project, tip)
 }
 
 // Ready refuses a queued apply whose merge is not recorded yet, because it would find no approval.
@@ -94,7 +94,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
 	}
-	if due, err := r.Reader().TargetDue(ctx, in.Site, t, in.Member); err != nil || due {
+	if due, err := r.Reader().TargetDue(ctx, in.Site, t, in.Project); err != nil || due {
 		return err
 	}
 	return repository.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
@@ -112,7 +112,7 @@ func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit 
 
 // endApplyTrouble clears the stored reason why an apply job was failing or waiting, once its apply has started.
 func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
-	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Report.Env, a.Member)
+	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Report.Env, a.Project)
 	t, err := fact.Load(ctx, r.Facts, repo)
 	if err != nil || t.Kind == "" {
 		return err
@@ -124,11 +124,11 @@ func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *a
 // apply is due that need not wait, it queues that too.
 func (r *Reconciler) queueWhileRunning(ctx context.Context, client *repository.Client, at place, commit string, due bool, newest hosting.Run, running []hosting.Run) error {
 	if due && hosting.MayJoin(at, running) {
-		if err := r.Queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit, newest.ID); err != nil {
+		if err := r.Queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Project, commit, newest.ID); err != nil {
 			return err
 		}
 	}
-	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
+	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Project, commit)
 }
 
 // ShowRetry shows whether the server is retrying a failed run. The new run is stored only once it has planned.
@@ -139,7 +139,7 @@ func (r *Reconciler) ShowRetry(ctx context.Context, repo engine.Repo, run hostin
 	if !running {
 		run.ID = 0
 	}
-	err := gather.RetryFact(run.Apply.Report.Env, run.Apply.Member).Save(ctx, r.Facts, repo, run.ID)
+	err := gather.RetryFact(run.Apply.Report.Env, run.Apply.Project).Save(ctx, r.Facts, repo, run.ID)
 	r.ApplyStarted(ctx, repo, run.Apply)
 	return err
 }

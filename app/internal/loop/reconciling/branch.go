@@ -124,11 +124,11 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 			return err
 		}
 		for _, c := range line {
-			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA)
+			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, c.SHA)
 			// The method Unplanned sets the status of a tip whose plan is still being retried.
 			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
 				var inRun bool
-				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA)
+				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Project, c.SHA)
 				if err == nil && !inRun {
 					err = r.write().SetStatus(ctx, client, c.SHA, at, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: mergestatus.PlanFailedSummary(*m)}, "")
 				}
@@ -186,7 +186,7 @@ func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Cli
 		return nil, err
 	}
 	for _, at := range r.OfServer(b.Places(branch, r.DefaultEnv)) {
-		_, inRun, err := r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
+		_, inRun, err := r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Project, commit)
 		if err != nil {
 			return nil, err
 		}

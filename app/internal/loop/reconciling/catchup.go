@@ -29,7 +29,7 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 	if err != nil {
 		return false, err
 	}
-	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	if err != nil || env.Applied == nil {
 		return false, err
 	}
@@ -38,10 +38,10 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 		return false, err
 	}
 	overtaken := hosting.Overtaken{Run: newest.ID, Commit: env.Applied.Commit, Timestamp: env.Applied.Timestamp}
-	if err := hosting.OvertakenFact(at.Env.Name, at.Member).SaveIfChanged(ctx, r.Facts, client.Repo, overtaken); err != nil {
+	if err := hosting.OvertakenFact(at.Env.Name, at.Project).SaveIfChanged(ctx, r.Facts, client.Repo, overtaken); err != nil {
 		return true, err
 	}
-	fact := hosting.NewFact[string]("caught-up", at.Env.Name, at.Member)
+	fact := hosting.NewFact[string]("caught-up", at.Env.Name, at.Project)
 	if shown, err := fact.Load(ctx, r.Facts, client.Repo); err != nil || shown == env.Applied.Commit {
 		return true, err
 	}
@@ -91,7 +91,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 		if err == nil && stale {
 			err = r.write().SetStatus(ctx, client, commit, at, s, "")
 		}
-		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 		err = errors.Join(err, readErr)
 		if err == nil && m != nil && m.PR != nil {
 			err = r.Queue.Raise(ctx, client.Repo, hosting.PullOf(*m.PR))
@@ -101,7 +101,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 }
 
 func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest hosting.Run) error {
-	prefix := project.LedgerPrefix(at.Member)
+	prefix := project.LedgerPrefix(at.Project)
 	env, err := repository.ReadEnv(snap, prefix, at.Env.Name)
 	if err != nil || env.Attempted() != commit {
 		return err
@@ -113,12 +113,12 @@ func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, sna
 	if err != nil {
 		return err
 	}
-	return r.Queue.AnnounceRecorded(ctx, repo, at.Member, env.Attempt.Token, changes)
+	return r.Queue.AnnounceRecorded(ctx, repo, at.Project, env.Attempt.Token, changes)
 }
 
 // recordedDescription names the roots that the runs of a commit have changed.
 func recordedDescription(snap *ledger.Snapshot, at place, commit string) (string, error) {
-	runs, err := repository.ReadChanges(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	runs, err := repository.ReadChanges(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
 	var roots []string
 	for _, run := range runs {
 		for _, root := range run.Roots {
@@ -140,7 +140,7 @@ func (r *Reconciler) WasAnnounced(ctx context.Context, client *repository.Client
 		return false, nil
 	}
 	_, places, err := r.PlacesOf(ctx, client, a.Branch)
-	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == a.Report.Env && at.Member == a.Member })
+	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == a.Report.Env && at.Project == a.Project })
 	if err != nil || i < 0 {
 		return false, err
 	}

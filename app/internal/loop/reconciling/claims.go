@@ -43,7 +43,7 @@ func envsInForce(ctx context.Context, client *repository.Client, snap *ledger.Sn
 			continue
 		}
 		if env.ApplyOnMerge && claims.In(env.Name) == custody.Records {
-			policy, err := guards.InForce(ctx, client, snap, guards.Policy{Env: env}, at.Member)
+			policy, err := guards.InForce(ctx, client, snap, guards.Policy{Env: env}, at.Project)
 			if err != nil {
 				return nil, err
 			}

@@ -47,7 +47,7 @@ func awaitsApply(ctx context.Context, client *repository.Client, at place, sha s
 	if err != nil {
 		return false, err
 	}
-	applied, err := client.AppliedWith(ctx, snap, at.Env.Branch, at.Member, at.Env.Name, sha)
+	applied, err := client.AppliedWith(ctx, snap, at.Env.Branch, at.Project, at.Env.Name, sha)
 	return applied == nil, err
 }
 

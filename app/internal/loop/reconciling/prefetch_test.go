@@ -118,7 +118,7 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): hosting.Post{Hash: "said"}}
 	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Facts: looptest.Facts{}, Poster: &hosting.Poster{Posts: posted}}}
 	done := &PlannedChange{prefetched: &prefetched{}}
-	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}
+	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Project: "api"}}
 	s.prefetch(t.Context(), client, engine.Change{Number: 3, Head: "head", BaseBranch: "main"}, places, done.prefetched)
 	done.Wait()
 	if done.prefetched.err != nil || done.prefetched.generation != 4 || done.prefetched.change.Head != "head" {

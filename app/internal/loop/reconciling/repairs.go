@@ -28,18 +28,18 @@ type StoredRepair struct {
 }
 
 // RepairsFact stores the recent repairs of an environment and project.
-func RepairsFact(env, member string) hosting.Fact[[]StoredRepair] {
-	return hosting.NewFact[[]StoredRepair]("repairs", env, member)
+func RepairsFact(env, projectName string) hosting.Fact[[]StoredRepair] {
+	return hosting.NewFact[[]StoredRepair]("repairs", env, projectName)
 }
 
 // RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.
-func RepairPath(repoKey, member string, r record.Repair) string {
-	at := base64.RawURLEncoding.EncodeToString([]byte(repoKey + "\n" + r.Env + "\n" + member))
+func RepairPath(repoKey, projectName string, r record.Repair) string {
+	at := base64.RawURLEncoding.EncodeToString([]byte(repoKey + "\n" + r.Env + "\n" + projectName))
 	return fmt.Sprintf("/repairs/%s/%d", at, r.Number)
 }
 
 // ParseRepairPlace decodes the place in a RepairPath. An invalid one names no repository.
-func ParseRepairPlace(encoded string) (repoKey, env, member string) {
+func ParseRepairPlace(encoded string) (repoKey, env, projectName string) {
 	text, err := base64.RawURLEncoding.DecodeString(encoded)
 	parts := strings.Split(string(text), "\n")
 	if err != nil || len(parts) != 3 {
@@ -49,16 +49,16 @@ func ParseRepairPlace(encoded string) (repoKey, env, member string) {
 }
 
 // RepairURL returns the address of a repair's page, or "".
-func (r *Reconciler) RepairURL(repo engine.Repo, member string, repair record.Repair) string {
+func (r *Reconciler) RepairURL(repo engine.Repo, projectName string, repair record.Repair) string {
 	if r.Pages == "" {
 		return ""
 	}
-	return r.Pages + RepairPath(repo.Key(), member, repair)
+	return r.Pages + RepairPath(repo.Key(), projectName, repair)
 }
 
 // storeRepair saves a result for its page, and drops the expired ones.
-func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member string, result repairing.Result) error {
-	fact := RepairsFact(result.Env, member)
+func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, projectName string, result repairing.Result) error {
+	fact := RepairsFact(result.Env, projectName)
 	all, err := fact.Load(ctx, r.Facts, repo)
 	if err != nil {
 		return err
@@ -73,25 +73,25 @@ func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member s
 
 // PublishRepair posts the result of a run on the repair's pull request. Each new state gets a new
 // comment, so that people are notified. runURL is a job's, or "".
-func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Client, member, runURL string, result repairing.Result) error {
-	in := note.Input{Report: report.Report{Env: result.Env, Member: member}, Forge: client.Repo.Instance}
+func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Client, projectName, runURL string, result repairing.Result) error {
+	in := note.Input{Report: report.Report{Env: result.Env, Project: projectName}, Forge: client.Repo.Instance}
 	shown := note.RepairResult{Repair: result.Repair, Problem: result.Problem}
 	if a := result.Apply; a != nil {
 		shown.Behind = applying.LeftOut(a)
-		in = r.Reader().RunView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
+		in = r.Reader().RunView(client.Repo, place{Env: a.Policy.Env, Project: projectName}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
 		in.Report.Message = runview.NoteMessage(a)
 		in.Then = "Once approved, it applies automatically."
 	}
-	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"
+	marker := repository.CommentMarker + project.OpRepair(result.Number, projectName) + " %.8s -->"
 	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
 	state := hosting.PostHash(note.Repair(in, shown, limit))
 	in.RunURL = runURL
 	var storeErr error
 	if r.Job == nil {
-		storeErr = r.storeRepair(ctx, client.Repo, member, result)
+		storeErr = r.storeRepair(ctx, client.Repo, projectName, result)
 	}
 	if storeErr == nil { // otherwise the comment still has the line
-		in.ReviewURL = r.IfSignIn(client.Repo, r.RepairURL(client.Repo, member, result.Repair))
+		in.ReviewURL = r.IfSignIn(client.Repo, r.RepairURL(client.Repo, projectName, result.Repair))
 	}
 	return errors.Join(storeErr, r.write().PostNewest(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
 }

@@ -33,7 +33,7 @@ func (r *Reconciler) justReopened(ctx context.Context, repo engine.Repo, number 
 		if r.OnlyEnv != "" && at.Env.Name != r.OnlyEnv {
 			continue
 		}
-		plans, err := r.Store.Earlier(ctx, repo, number, at.Env.Name, at.Member, digest.Digest{})
+		plans, err := r.Store.Earlier(ctx, repo, number, at.Env.Name, at.Project, digest.Digest{})
 		if err != nil || len(plans) > 0 && plans[0].ID > retired {
 			return false, err
 		}

@@ -29,7 +29,7 @@ func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client,
 		}
 	}
 	for _, plan := range plans {
-		outdated = append(outdated, pullview.View{At: place{Env: project.Env{Name: plan.Env}, Member: plan.Member}, Plan: plan})
+		outdated = append(outdated, pullview.View{At: place{Env: project.Env{Name: plan.Env}, Project: plan.Project}, Plan: plan})
 	}
 	err = errors.Join(r.write().Show(ctx, client, change, views, nil), r.write().RetirePlans(ctx, client.Repo, change.Number, outdated))
 	if err != nil || len(views) > 0 {

@@ -100,11 +100,11 @@ func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdate
 // wakeUnapplied reconciles the merges that were applied since the last check, and those still to be applied. The server may
 // not know their pull requests, or may have finished with them while applyOnMerge was off.
 func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at place) error {
-	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	if err != nil {
 		return nil //nolint:nilerr // an apply reports an invalid record
 	}
-	key := project.LeaseKey(at.Env.Name, at.Member)
+	key := project.LeaseKey(at.Env.Name, at.Project)
 	older, looked := w.last.Bases[key]
 	w.now.Bases[key] = env.Base()
 	switch {
@@ -194,8 +194,8 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 	}
 	state.WriteString(tip + rules)
 	for _, at := range places {
-		deployed, deployedErr := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
-		held, err := gather.HoldsKey(snap, at.Member, at.Env.Name)
+		deployed, deployedErr := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
+		held, err := gather.HoldsKey(snap, at.Project, at.Env.Name)
 		if err := errors.Join(deployedErr, err); err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ type Item interface{ key() key }
 type key []string
 
 func (r RepositoryRef) key() key { return key{r.Name, r.ID} }
-func (p Place) key() key         { return append(p.Repository.key(), p.Env, p.Member) }
+func (p Place) key() key         { return append(p.Repository.key(), p.Env, p.Project) }
 func (r Root) key() key          { return append(r.Place.key(), r.Name) }
 func (e EnvRules) key() key      { return append(e.Repository.key(), e.Env) }
 func (g Gate) key() key          { return append(g.Place.key(), string(g.Kind), g.Op, g.Name) }

@@ -27,7 +27,7 @@ type Repository struct {
 type Place struct {
 	Repository RepositoryRef `json:"repository"`
 	Env        string        `json:"env"`
-	Member     string        `json:"member,omitempty"`
+	Project    string        `json:"member,omitempty"`
 }
 
 // Pull is a pull request.
@@ -56,7 +56,7 @@ type PullDetail struct {
 // PullEnv is a pull request in one environment.
 type PullEnv struct {
 	Env        string       `json:"env"`
-	Member     string       `json:"member,omitempty"`
+	Project    string       `json:"member,omitempty"`
 	Phase      string       `json:"phase"`
 	State      string       `json:"state"`
 	Changes    *PullChanges `json:"changes,omitempty"`
@@ -75,10 +75,10 @@ type PullChanges struct {
 
 // Event is something that has happened to a pull request.
 type Event struct {
-	At     time.Time `json:"at"`
-	Env    string    `json:"env,omitempty"`
-	Member string    `json:"member,omitempty"`
-	Text   string    `json:"text"`
+	At      time.Time `json:"at"`
+	Env     string    `json:"env,omitempty"`
+	Project string    `json:"member,omitempty"`
+	Text    string    `json:"text"`
 }
 
 // Merge is a commit of an environment's branch.

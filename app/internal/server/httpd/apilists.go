@@ -29,7 +29,7 @@ func (h *apiHandlers) apiDrift(r *http.Request, q *api.Query) (api.Page[api.Drif
 		for _, d := range checks[repo.Key()] {
 			if q.HasEnv(d.Env) {
 				items = append(items, api.Drift{
-					Place: apiPlace(repo, d.Env, d.Member), Commit: d.Commit, CheckedAt: d.CheckedAt.UTC(), CorrectedAt: d.CorrectedAt.UTC(),
+					Place: apiPlace(repo, d.Env, d.Project), Commit: d.Commit, CheckedAt: d.CheckedAt.UTC(), CorrectedAt: d.CorrectedAt.UTC(),
 					Drifted: apiNames(d.Roots), InSync: apiNames(d.InSync), Error: note.Plain(d.Error), RunID: d.RunID,
 				})
 			}
@@ -60,7 +60,7 @@ func (h *apiHandlers) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate
 
 func (h *apiHandlers) apiGate(repo store.Repo, g waitingGate) api.Gate {
 	out := api.Gate{
-		Place: apiPlace(repo, g.at.Env, g.at.Member), Kind: g.kind, Op: note.Plain(g.Op), Name: note.Plain(g.Name), Title: note.Plain(g.Title),
+		Place: apiPlace(repo, g.at.Env, g.at.Project), Kind: g.kind, Op: note.Plain(g.Op), Name: note.Plain(g.Name), Title: note.Plain(g.Title),
 		Digest: g.Digest, Shut: note.Plain(g.Shut), Pulls: apiPulls(g.Pulls), RunID: g.runID, Since: g.Since.UTC(), URL: h.options.URL(cmp.Or(g.RunURL, g.PlanURL)),
 	}
 	if g.Shut == "" {

@@ -44,7 +44,7 @@ func (h *apiHandlers) apiPullOf(p storedPull) api.PullDetail {
 	for _, state := range p.states {
 		row := state.Row
 		env := api.PullEnv{
-			Env: note.Plain(state.Env), Member: note.Plain(state.Member), Phase: string(row.Phase), State: plain(row.State),
+			Env: note.Plain(state.Env), Project: note.Plain(state.Project), Phase: string(row.Phase), State: plain(row.State),
 			ApprovedBy: apiNames(strings.Fields(row.ApprovedBy)), RunID: state.RunID, URL: row.URL,
 		}
 		if c := row.Changes; c.Complete {
@@ -53,7 +53,7 @@ func (h *apiHandlers) apiPullOf(p storedPull) api.PullDetail {
 		out.Envs = append(out.Envs, env)
 	}
 	for _, e := range p.page.Events {
-		out.Timeline = append(out.Timeline, api.Event{At: e.At, Env: note.Plain(e.Env), Member: note.Plain(e.Member), Text: plain(e.Text)})
+		out.Timeline = append(out.Timeline, api.Event{At: e.At, Env: note.Plain(e.Env), Project: note.Plain(e.Project), Text: plain(e.Text)})
 	}
 	return out
 }

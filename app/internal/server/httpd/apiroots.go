@@ -61,7 +61,7 @@ func (h *apiHandlers) addRoots(r *http.Request, q *api.Query, page *api.Roots, r
 	}
 	for _, g := range groups {
 		for _, row := range g.Roots {
-			page.Items = append(page.Items, h.apiRoot(apiPlace(repo.stored, g.Env, g.Member), row))
+			page.Items = append(page.Items, h.apiRoot(apiPlace(repo.stored, g.Env, g.Project), row))
 		}
 	}
 	page.Page = api.PageOf(q, page.Items)

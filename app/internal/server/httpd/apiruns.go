@@ -50,7 +50,7 @@ func (h *apiHandlers) apiRunsOf(ctx context.Context, runs []storage.ListedRun, r
 		repo := repos[run.RepoKey]
 		words := wording(repo.Instance)
 		items[i] = api.Run{
-			ID: run.ID, Place: apiPlace(repo, run.Env, run.Member), Branch: note.Plain(run.Branch), Commit: run.Commit, Status: lines[i].Status,
+			ID: run.ID, Place: apiPlace(repo, run.Env, run.Project), Branch: note.Plain(run.Branch), Commit: run.Commit, Status: lines[i].Status,
 			Verdict: note.Plain(withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)), Correction: run.Correction, Roots: apiNames(run.RootNames()),
 			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: h.options.URL(lines[i].URL), Changed: apiChanged(changes[run.ID], words),
 		}

@@ -13,8 +13,8 @@ func apiRef(repo store.Repo) api.RepositoryRef {
 	return api.RepositoryRef{ID: repo.Key(), Forge: repo.Instance.Host, Name: note.Plain(repo.FullName())}
 }
 
-func apiPlace(repo store.Repo, env, member string) api.Place {
-	return api.Place{Repository: apiRef(repo), Env: note.Plain(env), Member: note.Plain(member)}
+func apiPlace(repo store.Repo, env, projectName string) api.Place {
+	return api.Place{Repository: apiRef(repo), Env: note.Plain(env), Project: note.Plain(projectName)}
 }
 
 // apiNames returns names with secrets masked. It never returns nil, so that an empty list is not null in JSON.

@@ -124,7 +124,7 @@ func (c *loggedChange) match(words filter) {
 		return
 	}
 	forge := wording(c.repo.Instance)
-	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Member)
+	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Project)
 	// The fields of the whole change are searched only once, because it can have thousands of rows.
 	rest := slices.DeleteFunc(words.besides(c.source().Label, c.status()), func(word string) bool { return filter{word}.matches(c.pulls, shared...) })
 	c.matching = slices.DeleteFunc(slices.Clone(c.Rows), func(row changelog.Row) bool {

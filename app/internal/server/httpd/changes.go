@@ -79,7 +79,7 @@ func (log changeLog) view() pages.ChangesPage {
 func (c *loggedChange) view() pages.LoggedChange {
 	done, possible := c.Counts()
 	line := pages.LoggedChange{
-		At: timeOf(c.Timestamp), Repo: c.repo.FullName(), Env: joinKnown(" / ", c.Env, c.Member), Roots: c.Roots(),
+		At: timeOf(c.Timestamp), Repo: c.repo.FullName(), Env: joinKnown(" / ", c.Env, c.Project), Roots: c.Roots(),
 		Source: c.source(), Authors: c.authors(), Approvers: wording(c.repo.Instance).approvers(c.Approvers()),
 		Status: c.status(), Done: countsOf(done), Possible: countsOf(possible), Matching: len(c.matching), Total: len(c.Rows),
 	}

@@ -73,7 +73,7 @@ func (c *loggedChange) cells(row changelog.Row) []string {
 		source = "direct push"
 	}
 	return []string{
-		timeOf(c.Timestamp).UTC().Format(time.RFC3339), c.repo.FullName(), c.Env, c.Member, row.Root, row.Address, actionWord(row.Action),
+		timeOf(c.Timestamp).UTC().Format(time.RFC3339), c.repo.FullName(), c.Env, c.Project, row.Root, row.Address, actionWord(row.Action),
 		cmp.Or(c.Cause, source), number, title, link,
 		strings.Join(c.authors(), ", "), strings.Join(wording(c.repo.Instance).approvers(row.Approvers), ", "),
 		c.Commit, strconv.FormatBool(!c.Partial), string(cmp.Or(row.Outcome, record.OutcomeUnknown)), remarkOnRow(row),

@@ -11,9 +11,9 @@ import (
 // was applied elsewhere has a check but no run.
 func addDrift(envs []pages.Env, checks []storage.Drift) []pages.Env {
 	for _, d := range checks {
-		i := slices.IndexFunc(envs, func(e pages.Env) bool { return e.Name == d.Env && e.Member == d.Member })
+		i := slices.IndexFunc(envs, func(e pages.Env) bool { return e.Name == d.Env && e.Project == d.Project })
 		if i < 0 {
-			i, envs = len(envs), append(envs, pages.Env{Name: d.Env, Member: d.Member, Applied: d.Commit, Green: d.Commit})
+			i, envs = len(envs), append(envs, pages.Env{Name: d.Env, Project: d.Project, Applied: d.Commit, Green: d.Commit})
 		}
 		envs[i].Drift = driftOf(d)
 	}
@@ -25,8 +25,8 @@ func driftOf(d storage.Drift) *pages.Drift {
 	const offered = 3
 	for _, root := range d.Roots[:min(len(d.Roots), offered)] {
 		line := "chant correct " + d.Env + " " + root
-		if d.Member != "" {
-			line += " --member " + d.Member
+		if d.Project != "" {
+			line += " --member " + d.Project
 		}
 		shown.Commands = append(shown.Commands, line)
 	}

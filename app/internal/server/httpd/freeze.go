@@ -56,7 +56,7 @@ func (h *buttons) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	}
 	p := commands.Press{URL: page}
 	if chi.URLParam(r, "action") == actionDrift {
-		p.Drift = commands.DriftCheck{Env: q.Get("env"), Member: q.Get("member")}
+		p.Drift = commands.DriftCheck{Env: q.Get("env"), Project: q.Get("member")}
 	} else {
 		p.Freeze = postedFreeze(r, q.Get("env"), root)
 	}

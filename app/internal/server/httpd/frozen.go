@@ -39,7 +39,7 @@ func (h *overviewPages) frozen(ctx context.Context, repos []store.Repo) (rows []
 
 func frozenRow(repo store.Repo, f gather.Freeze) pages.Frozen {
 	return pages.Frozen{
-		Repo: repo.FullName(), Env: f.Env, Member: f.Member, URL: "/roots?" + placeQuery(repo.Key(), f.Env, f.Member),
+		Repo: repo.FullName(), Env: f.Env, Project: f.Project, URL: "/roots?" + placeQuery(repo.Key(), f.Env, f.Project),
 		Roots: f.Hold.Members, Except: f.Hold.Except, By: wording(repo.Instance).name(f.Hold.By), Reason: f.Hold.Reason, Since: timeOf(f.Hold.Timestamp),
 	}
 }

@@ -16,7 +16,7 @@ func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo
 	if err != nil {
 		return row, run, repo, err
 	}
-	lapses, err := gather.LapsesFact(row.Env, row.Member).Load(r.Context(), c.facts, repo.Repo)
+	lapses, err := gather.LapsesFact(row.Env, row.Project).Load(r.Context(), c.facts, repo.Repo)
 	return row, lapses.In(run), repo, err
 }
 
@@ -24,7 +24,7 @@ func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo
 func (gr *gateReader) lapsesOf(ctx context.Context, runs []storage.ListedRun) (map[int64]gather.Lapses, error) {
 	keys := make([]storage.RepoFact[gather.Lapses], len(runs))
 	for i, run := range runs {
-		keys[i] = storage.FactOf(run.RepoKey, gather.LapsesFact(run.Env, run.Member))
+		keys[i] = storage.FactOf(run.RepoKey, gather.LapsesFact(run.Env, run.Project))
 	}
 	stored, err := storage.LoadFacts(ctx, gr.facts.DB, keys)
 	all := map[int64]gather.Lapses{}

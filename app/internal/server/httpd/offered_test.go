@@ -56,7 +56,7 @@ func TestPagesSayThatAMergeIsRevokedSinceItsRun(t *testing.T) {
 		data, err := json.Marshal(gather.Lapses{Run: row.ID, Saves: saves, Merges: merges, Cover: w.Report.Green.Cover})
 		if err == nil {
 			err = f.db.InTx(t.Context(), func(tx *sql.Tx) error {
-				return store.NewPosts(f.db).Put(t.Context(), tx, row.RepoKey, gather.LapsesFact(row.Env, row.Member).Name(), store.Post{Hash: string(data)})
+				return store.NewPosts(f.db).Put(t.Context(), tx, row.RepoKey, gather.LapsesFact(row.Env, row.Project).Name(), store.Post{Hash: string(data)})
 			})
 		}
 		if err != nil {

@@ -53,7 +53,7 @@ func TestARunThatTheLedgerHasOvertakenWaitsForNothing(t *testing.T) {
 	commit := strings.Repeat("e", 40)
 	for _, run := range runs {
 		overtaken := hosting.Overtaken{Run: run.ID, Commit: commit, Timestamp: day(1)}
-		must(t, hosting.OvertakenFact(run.Env, run.Member).Save(t.Context(), s.server.Facts, repo, overtaken))
+		must(t, hosting.OvertakenFact(run.Env, run.Project).Save(t.Context(), s.server.Facts, repo, overtaken))
 	}
 	s.operator().get("/").want(t, http.StatusOK, commit)
 	s.operator().get("/runs?all=1").want(t, http.StatusOK, ">superseded<")

@@ -97,7 +97,7 @@ func (h *pullPages) addPullActions(r *http.Request, page *pages.PullRequest, p s
 	}
 	var stopped []string
 	for _, state := range p.states {
-		row, name := state.Row, pullview.NameOf(state.Env, state.Member)
+		row, name := state.Row, pullview.NameOf(state.Env, state.Project)
 		i := slices.IndexFunc(newest, func(run storage.ListedRun) bool { return run.ID == state.RunID })
 		switch {
 		case state.Gate.Approve != "" && state.Gate.SignFlags == "" && state.PlanID != 0 && !state.Closed:
@@ -124,7 +124,7 @@ func (h *pullPages) addPullActions(r *http.Request, page *pages.PullRequest, p s
 func timelineOf(events []pullview.Event) (all []pages.Event) {
 	const together = time.Minute
 	for _, e := range events {
-		env := pages.NamedLink{Text: pullview.NameOf(e.Env, e.Member), URL: e.URL}
+		env := pages.NamedLink{Text: pullview.NameOf(e.Env, e.Project), URL: e.URL}
 		last := len(all) - 1
 		repeats := last >= 0 && slices.ContainsFunc(all[last].Envs, func(known pages.NamedLink) bool { return known.Text == env.Text })
 		if last < 0 || repeats || all[last].Text != e.Text || e.At.Sub(all[last].At) > together {

@@ -38,7 +38,7 @@ func (l pullLinks) fill(ctx context.Context, f *storage.Facts) error {
 			link.Title = cmp.Or(link.Title, s.Title)
 			link.Author = cmp.Or(link.Author, s.Author)
 			if s.Superseded {
-				link.Superseded = append(link.Superseded, path.Join(s.Member, s.Env))
+				link.Superseded = append(link.Superseded, path.Join(s.Project, s.Env))
 			}
 		}
 	}

@@ -53,7 +53,7 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []pullview.Pull
 	pull.PageURL = hosting.PullPath(repo.Key(), number)
 	var planning, onServer bool
 	for _, state := range states {
-		plan := pages.PullPlan{Env: state.Env, Member: state.Member, Verdict: wording(repo.Instance).text(cmp.Or(state.Verdict, state.Status))}
+		plan := pages.PullPlan{Env: state.Env, Project: state.Project, Verdict: wording(repo.Instance).text(cmp.Or(state.Verdict, state.Status))}
 		switch {
 		case state.PlanID != 0:
 			plan.URL = planURL(state.PlanID)
@@ -85,7 +85,7 @@ func (gr *gateReader) pullGates(repo store.Repo, pull pages.Pull, states []pullv
 			if gr.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
 				g.ReviewURL = g.PlanURL
 			}
-			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Member: state.Member}
+			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Project: state.Project}
 			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate, repo: repo, audience: audienceOfRow(state.Row)})
 		}
 	}

@@ -19,7 +19,7 @@ func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
 // addPullState adds the state that the note and the status show.
 func (h *pullPages) addPullState(ctx context.Context, page *pages.Plan, repo engine.Repo, plan hosting.Plan) error {
 	states, err := pullview.StatesFact(page.PR).Load(ctx, h.facts, repo)
-	state, found := pullview.StateAt(states, plan.Env, plan.Member)
+	state, found := pullview.StateAt(states, plan.Env, plan.Project)
 	if err != nil || !found {
 		return err
 	}
@@ -60,7 +60,7 @@ func (h *pullPages) addSameReview(ctx context.Context, page *pages.Plan, shown s
 		if err != nil {
 			return err
 		}
-		other := &pages.Plan{Env: pullview.NameOf(p.Env, p.Member), Digest: p.Report.Digest.String(), Warnings: p.Report.Warnings}
+		other := &pages.Plan{Env: pullview.NameOf(p.Env, p.Project), Digest: p.Report.Digest.String(), Warnings: p.Report.Warnings}
 		other.State.PlanURL = planURL(p.ID)
 		other.Fill(p.Document, p.Report.Details)
 		other.Named = namedIn(note.NewOffer(p.Report.Line(), asked))
@@ -71,7 +71,7 @@ func (h *pullPages) addSameReview(ctx context.Context, page *pages.Plan, shown s
 
 // addEarlier adds what changed since each earlier plan of the pull request.
 func (h *pullPages) addEarlier(ctx context.Context, page *pages.Plan, repo engine.Repo, plan hosting.Plan) error {
-	others, err := h.facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
+	others, err := h.facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Project, plan.Report.Digest)
 	for _, other := range others {
 		if other.ID < plan.ID {
 			page.Earlier = append(page.Earlier, pages.EarlierPlan{

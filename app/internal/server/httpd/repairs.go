@@ -38,7 +38,7 @@ func (gr *gateReader) showRepair(repo store.Repo, at store.RunTarget, stored rec
 }
 
 func (s shownRepair) pageURL() string {
-	return reconciling.RepairPath(s.row.RepoKey, s.row.Member, s.request)
+	return reconciling.RepairPath(s.row.RepoKey, s.row.Project, s.request)
 }
 
 func (s shownRepair) title() string {
@@ -46,8 +46,8 @@ func (s shownRepair) title() string {
 }
 
 func placeOfRepair(r *http.Request) store.RunTarget {
-	repoKey, env, member := reconciling.ParseRepairPlace(chi.URLParam(r, "place"))
-	return store.RunTarget{RepoKey: repoKey, Env: env, Member: member}
+	repoKey, env, projectName := reconciling.ParseRepairPlace(chi.URLParam(r, "place"))
+	return store.RunTarget{RepoKey: repoKey, Env: env, Project: projectName}
 }
 
 func repoOfRepair(r *http.Request) (string, error) { return placeOfRepair(r).RepoKey, nil }

@@ -73,7 +73,7 @@ func addRoots(view *pages.RepositoryPage, repo repoRoots) {
 	stopped := []rootstate.State{rootstate.Failed, mergestatus.RootCancelled, rootstate.Frozen, rootstate.Unknown}
 	for _, env := range repo.Envs {
 		group := repo.view(env, pullLinks{})
-		counted := pages.EnvCount{Name: pullview.NameOf(env.Env, env.Member), URL: group.ListURL, Roots: len(group.Roots)}
+		counted := pages.EnvCount{Name: pullview.NameOf(env.Env, env.Project), URL: group.ListURL, Roots: len(group.Roots)}
 		for _, root := range group.Sorted() {
 			if len(root.Pending) > 0 {
 				counted.Behind++
@@ -179,7 +179,7 @@ func progressOf(repo store.Repo, number int, states []pullview.PullState) pages.
 		if row.Phase == note.PhaseUnchanged {
 			continue
 		}
-		cell := pages.Cell{Env: pullview.NameOf(state.Env, state.Member), Status: string(row.Phase), Lost: row.Changes.Replace+row.Changes.Destroy+row.Changes.Forget > 0}
+		cell := pages.Cell{Env: pullview.NameOf(state.Env, state.Project), Status: string(row.Phase), Lost: row.Changes.Replace+row.Changes.Destroy+row.Changes.Forget > 0}
 		cell.State = strings.TrimLeft(strings.TrimPrefix(wording(repo.Instance).text(note.PlainState(row.State)), cell.Status), ",: ")
 		if row.Changes != (note.Counts{}) {
 			cell.Changes = note.PlainState(row.ChangesText())

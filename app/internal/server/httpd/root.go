@@ -48,7 +48,7 @@ func (h *rootPages) root(r *http.Request) (pages.Page, error) {
 	if len(repos) == 0 || repos[0].Site == nil || q.Get("name") == "" {
 		return nil, store.ErrNotFound
 	}
-	return h.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Member: q.Get("member")}, q.Get("name"))
+	return h.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Project: q.Get("member")}, q.Get("name"))
 }
 
 // removedRoot shows the history of a root that nothing declares. Without one, it is not found.
@@ -67,10 +67,10 @@ func (h *rootPages) removedRoot(r *http.Request, repo repoRoots, at inventory.Pl
 		return nil, store.ErrNotFound
 	}
 	page := pages.Root{Frame: h.out.frame(r, name+" in "+at.Env, "roots"), Removed: true, Scope: scopeOf(r), Problems: known.Warnings}
-	page.Group = pages.RootGroup{Repo: repo.stored.FullName(), Env: at.Env, Member: at.Member}
-	page.Row = pages.RootRow{Name: name, URL: "/root?" + rootQuery(placeQuery(repo.stored.Key(), at.Env, at.Member), name)}
+	page.Group = pages.RootGroup{Repo: repo.stored.FullName(), Env: at.Env, Project: at.Project}
+	page.Row = pages.RootRow{Name: name, URL: "/root?" + rootQuery(placeQuery(repo.stored.Key(), at.Env, at.Project), name)}
 	links.toChanges(repo.stored, known)
-	runs, runsErr := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: at.Env, Member: at.Member})
+	runs, runsErr := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: at.Env, Project: at.Project})
 	if err := errors.Join(runsErr, links.fill(ctx, h.facts)); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (h *rootPages) rootPage(r *http.Request, repo repoRoots, env inventory.Env,
 	ctx, links, name := r.Context(), pullLinks{}, env.Roots[index].Name
 	group, words := repo.view(env, links), wording(repo.stored.Instance)
 	page := pages.Root{Frame: h.out.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
-	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Member), name)
+	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Project), name)
 	page.Freeze = h.offerer.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, page.Row.Status == string(rootstate.Frozen), at)
 	if check := button(r, repo.stored.Key(), "/roots", actionDrift, "Check for drift"); check.URL != "" && !group.InCI {
 		check.URL += at
@@ -92,7 +92,7 @@ func (h *rootPages) rootPage(r *http.Request, repo repoRoots, env inventory.Env,
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
-	runs, err := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: env.Env, Member: env.Member})
+	runs, err := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: env.Env, Project: env.Project})
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (rr *rootReader) readRoot(r *http.Request, repo repoRoots, env inventory.En
 	if err != nil {
 		return auditing.Root{}, err
 	}
-	q := auditing.RootQuery{Filter: auditing.Filter{Env: env.Env, Member: env.Member, Root: root.Name, Address: query(r)}, Applied: root.Applied.Commit}
+	q := auditing.RootQuery{Filter: auditing.Filter{Env: env.Env, Project: env.Project, Root: root.Name, Address: query(r)}, Applied: root.Applied.Commit}
 	for _, run := range runsWithPlans(root, runs) {
 		q.Commits = append(q.Commits, run.Commit)
 	}

@@ -40,7 +40,7 @@ func (h *rootPages) storedPlans(ctx context.Context, repo store.Repo, at invento
 	if err != nil || len(plans) > 0 || root.Applied.Pull == 0 {
 		return plans, err
 	}
-	ofPull, err := h.facts.Earlier(ctx, repo.Repo, root.Applied.Pull, at.Env, at.Member, digest.Digest{})
+	ofPull, err := h.facts.Earlier(ctx, repo.Repo, root.Applied.Pull, at.Env, at.Project, digest.Digest{})
 	if len(ofPull) > 0 {
 		planned := gate.Timestamp(ofPull[0].PlannedAt)
 		if plan, found := changelog.ResourcePlanOf(ofPull[0].Document, nameAt(root.Applied.Commit, planned), planned, false); found {

@@ -33,10 +33,10 @@ type repoRoots struct {
 	err error
 }
 
-func placeQuery(repoKey, env, member string) string {
+func placeQuery(repoKey, env, projectName string) string {
 	q := url.Values{"repo": {repoKey}, "env": {env}}
-	if member != "" {
-		q.Set("member", member)
+	if projectName != "" {
+		q.Set("member", projectName)
 	}
 	return q.Encode()
 }
@@ -63,7 +63,7 @@ func (rr *rootReader) readRoots(r *http.Request) ([]repoRoots, error) {
 	}
 	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Has("repo") && q.Get("repo") != repo.Key() })
 	return rr.readRootsOf(r.Context(), repos, newest, func(at inventory.Place) bool {
-		return !q.Has("env") || at.Env == q.Get("env") && at.Member == q.Get("member")
+		return !q.Has("env") || at.Env == q.Get("env") && at.Project == q.Get("member")
 	})
 }
 
@@ -98,7 +98,7 @@ func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []s
 	key, runs := repo.Key(), map[inventory.Place]rootstate.Run{}
 	out := repoRoots{stored: repo, runs: map[inventory.Place]storage.ListedRun{}}
 	for _, run := range newest {
-		if at := (inventory.Place{Env: run.Env, Member: run.Member}); run.RepoKey == key {
+		if at := (inventory.Place{Env: run.Env, Project: run.Project}); run.RepoKey == key {
 			out.runs[at], runs[at] = run, rootstate.Run{Commit: run.Commit, Status: run.RunSummary.Status, Verdict: run.Verdict}
 		}
 	}
@@ -113,9 +113,9 @@ func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []s
 }
 
 func (repo repoRoots) view(env inventory.Env, links pullLinks) pages.RootGroup {
-	at := placeQuery(repo.stored.Key(), env.Env, env.Member)
+	at := placeQuery(repo.stored.Key(), env.Env, env.Project)
 	g := pages.RootGroup{
-		Repo: repo.stored.FullName(), Env: env.Env, Member: env.Member, InCI: env.Settings.InCI(),
+		Repo: repo.stored.FullName(), Env: env.Env, Project: env.Project, InCI: env.Settings.InCI(),
 		ListURL: "/roots?" + at, GraphURL: "/graph?" + at,
 	}
 	if run, found := repo.runs[env.Place]; found && !g.InCI {
@@ -123,7 +123,7 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) pages.RootGroup {
 	}
 	var drift map[string]string
 	for _, d := range repo.drift {
-		if d.Env == env.Env && d.Member == env.Member {
+		if d.Env == env.Env && d.Project == env.Project {
 			g.Drift, drift = driftOf(d), driftByRoot(d)
 		}
 	}
@@ -177,7 +177,7 @@ func (h *rootPages) roots(r *http.Request) (pages.Page, error) {
 	// Each offer asks the forge, so a list of several environments only links to them.
 	if len(repos) == 1 && len(page.Groups) == 1 {
 		repo, g := repos[0].stored, &page.Groups[0]
-		g.Freeze = h.offerer.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Member))
+		g.Freeze = h.offerer.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Project))
 	}
 	err = links.fill(r.Context(), h.facts)
 	words := filterOf(r)
@@ -187,7 +187,7 @@ func (h *rootPages) roots(r *http.Request) (pages.Page, error) {
 			for _, m := range row.Pending {
 				pulls = append(pulls, m.Pulls...)
 			}
-			return !words.besides(row.Status, note.Plain(row.Reason), row.Drift).matches(pulls, g.Repo, g.Env, g.Member, row.Name, row.Dir)
+			return !words.besides(row.Status, note.Plain(row.Reason), row.Drift).matches(pulls, g.Repo, g.Env, g.Project, row.Name, row.Dir)
 		})
 	}
 	page.Groups = slices.DeleteFunc(page.Groups, func(g pages.RootGroup) bool { return len(g.Roots) == 0 })

@@ -64,7 +64,7 @@ func (s shownRun) plan(pass int) string {
 		return ""
 	}
 	if c := s.a.Correction; c != nil && c.Repair != nil {
-		return fmt.Sprintf("%s/plans/%d", reconciling.RepairPath(s.repo.Key(), s.row.Member, *c.Repair), pass)
+		return fmt.Sprintf("%s/plans/%d", reconciling.RepairPath(s.repo.Key(), s.row.Project, *c.Repair), pass)
 	}
 	return fmt.Sprintf("/runs/%d/plans/%d", s.row.ID, pass)
 }

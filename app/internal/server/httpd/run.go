@@ -42,7 +42,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 	markRunning(rep, a.Passes())
 	page := pages.Run{
 		Frame: h.out.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
-		Env: row.Env, Member: row.Member, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
+		Env: row.Env, Project: row.Project, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
 		Weight: pages.WeightOf(rep.ChangeSet), Named: pages.NamedOf(rep), Members: pages.MembersOf(rep, runview.ApproversByRoot(a)),
 		WaveRows: pages.WaveRowsOf(rep), Groups: pages.GroupsOf(rep), Fallbacks: pages.FallbacksOf(rep),
@@ -53,7 +53,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page.OtherSteps, page.RootsURL = pages.HasOtherSteps(rep.ChangeSet), "/roots?"+placeQuery(row.RepoKey, row.Env, row.Member)
+	page.OtherSteps, page.RootsURL = pages.HasOtherSteps(rep.ChangeSet), "/roots?"+placeQuery(row.RepoKey, row.Env, row.Project)
 	if a.Set != nil {
 		page.Waves, page.PlanURL = pages.WavesOf(rep, a.Set.DependsOn), shown.plan(0)
 	}
@@ -91,7 +91,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 // addProgress adds the status of each resource and the output.
 func (h *runPages) addProgress(r *http.Request, page *pages.Run, shown shownRun) (err error) {
 	row := shown.row
-	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Member, row.Commit)
+	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Project, row.Commit)
 	page.OutputHidden = !viewerOf(r).readsLogs(row.RepoKey)
 	page.Output, err = h.stepLogs.output(r, subject, &page.Frame)
 	if err != nil {

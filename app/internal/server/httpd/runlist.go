@@ -58,7 +58,7 @@ func (c *catalog) runLines(r *http.Request, limit int) (lines []pages.RunLine, o
 
 func lineOf(run storage.ListedRun, newest int64, pulls []*pages.PullLink) pages.RunLine {
 	line := pages.RunLine{
-		URL: runURL(run.ID), Repo: cmp.Or(run.RepoName, run.RepoKey), Env: run.Env, Member: run.Member, Stage: "apply", Status: statusOf(run.RunSummary),
+		URL: runURL(run.ID), Repo: cmp.Or(run.RepoName, run.RepoKey), Env: run.Env, Project: run.Project, Stage: "apply", Status: statusOf(run.RunSummary),
 		Title: runTitle(run.RunSummary, run.Commit),
 		What:  project.Short(run.Commit), Verdict: run.Verdict, At: run.Created, Merge: &pages.Merge{Commit: run.Commit, Pulls: pulls},
 	}
@@ -70,5 +70,5 @@ func lineOf(run storage.ListedRun, newest int64, pulls []*pages.PullLink) pages.
 
 func (f filter) matchesRun(l pages.RunLine) bool {
 	merge := cmp.Or(l.Merge, &pages.Merge{Commit: l.What})
-	return f.matches(merge.Pulls, merge.Commit, l.Title, l.Repo, l.Env, l.Member, l.Status, l.Verdict)
+	return f.matches(merge.Pulls, merge.Commit, l.Title, l.Repo, l.Env, l.Project, l.Status, l.Verdict)
 }

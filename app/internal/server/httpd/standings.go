@@ -50,7 +50,7 @@ func (rr *rootReader) deriveRoots(ctx context.Context, repo *repoRoots, merges [
 	for _, env := range repo.Envs {
 		var running []hosting.Run
 		if env.MayBeApplying() { // whole runs are costly to read
-			running, err = rr.facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
+			running, err = rr.facts.Running(ctx, repo.stored.Repo, env.Env, env.Project)
 		}
 		if err != nil {
 			return err

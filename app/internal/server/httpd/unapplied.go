@@ -19,7 +19,7 @@ func (h *overviewPages) unapplied(ctx context.Context, repos []store.Repo) (rows
 			continue
 		}
 		rows = append(rows, pages.Unapplied{
-			Repo: repos[i].FullName(), Number: u.Number, Title: u.Title, URL: hosting.PullPath(u.RepoKey, u.Number), Env: u.Env, Member: u.Member,
+			Repo: repos[i].FullName(), Number: u.Number, Title: u.Title, URL: hosting.PullPath(u.RepoKey, u.Number), Env: u.Env, Project: u.Project,
 			MergedAt: u.MergedAt, Reason: string(u.Reason), Status: wording(repos[i].Instance).text(u.Status), NeedsOperator: u.Reason.NeedsOperator(),
 		})
 	}

@@ -77,9 +77,11 @@ func (h *overviewPages) home(r *http.Request) (pages.Page, error) {
 		}
 		row.Envs = addDrift(row.Envs, drift[repo.Key()])
 		for i, env := range row.Envs {
-			row.Envs[i].RootsURL = "/roots?" + placeQuery(repo.Key(), env.Name, env.Member)
+			row.Envs[i].RootsURL = "/roots?" + placeQuery(repo.Key(), env.Name, env.Project)
 		}
-		slices.SortFunc(row.Envs, func(a, b pages.Env) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member)) })
+		slices.SortFunc(row.Envs, func(a, b pages.Env) int {
+			return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Project, b.Project))
+		})
 		page.Repos = append(page.Repos, row)
 	}
 	page.Pulls, _, err = h.waits.openPulls(r, repos)
@@ -142,7 +144,7 @@ func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
 // envOf builds an environment's row from its newest run and the last one that applied.
 func envOf(n storage.ListedRun, applied store.Run, roots changelog.Roots) pages.Env {
-	e := pages.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
+	e := pages.Env{Name: n.Env, Project: n.Project, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
 	if n.Overtaken != nil {
 		e.Status = "superseded"
 		e.Applied = n.Overtaken.Commit

@@ -24,7 +24,7 @@ func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *pr
 	defer release()
 	var envs []Env
 	for _, at := range places {
-		p, err := repository.FindProject(checkout.Workspace, at.Member)
+		p, err := repository.FindProject(checkout.Workspace, at.Project)
 		if err != nil {
 			return nil, err
 		}
@@ -34,7 +34,7 @@ func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *pr
 		if err != nil {
 			return nil, err
 		}
-		envs = append(envs, Env{Place: Place{Env: at.Env.Name, Member: at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session)})
+		envs = append(envs, Env{Place: Place{Env: at.Env.Name, Project: at.Project}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session)})
 	}
 	return envs, nil
 }

@@ -117,7 +117,7 @@ func (c *cache) mainline(ctx context.Context, site *repository.Site, snap *ledge
 	if known := c.lines[at]; known.tip == c.tip && known.ledger == snap.Tip() {
 		return known, nil
 	}
-	commits, err := repository.MainlineOf(site, snap, at.Env, at.Member).Of(ctx, branch)
+	commits, err := repository.MainlineOf(site, snap, at.Env, at.Project).Of(ctx, branch)
 	if err != nil {
 		return mainline{}, err
 	}
@@ -224,7 +224,7 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 	for _, env := range c.envs {
 		main, lineErr := c.mainline(ctx, site, snap, branch, env.Place)
 		lastGreen, err := repository.LastGreen(ctx, site, main.commits)
-		policy, policyErr := guards.InForce(ctx, site, snap, guards.PolicyOf(bound.Declaration, env.Settings), env.Member)
+		policy, policyErr := guards.InForce(ctx, site, snap, guards.PolicyOf(bound.Declaration, env.Settings), env.Project)
 		if err := errors.Join(lineErr, policyErr, err); err != nil {
 			return err
 		}

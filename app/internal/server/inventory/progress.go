@@ -47,7 +47,7 @@ type progress struct {
 	renamed rootstate.Renames
 }
 
-func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
+func (p *progress) prefix() string { return project.LedgerPrefix(p.Project) }
 
 func (p *progress) age(commit string) int { return p.view.Age(commit) }
 

@@ -166,7 +166,7 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 
 // apply resumes an interrupted apply of the environment, or else starts one.
 func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot, c *control, held runctl.Held) (*applying.Apply, *storage.Journal, error) {
-	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member, Held: held, Unattended: true}
+	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Project: a.Project, Held: held, Unattended: true}
 	in = applying.Beside(in, applying.Overlap{Lease: &s.env.lease})
 	running, err := w.runningIDs(ctx, a)
 	if err != nil {
@@ -186,7 +186,7 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	if err != nil {
 		return nil, nil, err
 	}
-	c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, stored.Apply.Report.Head)
+	c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, stored.Apply.Report.Head)
 	dir := stored.Apply.Dir
 	defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 	return w.resume(ctx, in, s, stored)
@@ -195,12 +195,12 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a ApplyArgs, s *applySlot, c *control) (*applying.Apply, *storage.Journal, error) {
 	site := in.Site
 	overlap, overlapErr := w.overlap(ctx, site, a, s)
-	stored, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
+	stored, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Project)
 	if err := errors.Join(overlapErr, err); err != nil {
 		return nil, nil, err
 	}
 	in.Found = func(commit string) error {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, commit)
 		return nil
 	}
 	if len(overlap.Running) == 0 { // repairs and corrections run alone
@@ -221,12 +221,12 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 	if a.asked() {
 		scope := a.scope()
 		scope.AskedAt = gate.Timestamp(s.job.CreatedAt)
-		if err := applying.EndHolds(ctx, site, a.Member, a.Env, scope); err != nil {
+		if err := applying.EndHolds(ctx, site, a.Project, a.Env, scope); err != nil {
 			return nil, nil, err
 		}
 	}
 	in.Found = func(commit string) error {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, commit)
+		c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, commit)
 		if err := w.endLeaseWait(ctx, site.Repo, a); err != nil {
 			return err
 		}
@@ -235,7 +235,7 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 		}
 		return w.Reconciler.ShowRetry(ctx, site.Repo, stored, true)
 	}
-	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
+	j := w.Facts.NewJournal(site.Repo, a.Env, a.Project)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal = w.journal(j, s, site)
 	in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())

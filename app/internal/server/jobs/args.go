@@ -116,7 +116,7 @@ type ApplyArgs struct {
 	RepoKey string `json:"repo"`
 	Branch  string `json:"branch"`
 	Env     string `json:"env"`
-	Member  string `json:"member,omitempty"`
+	Project string `json:"member,omitempty"`
 	// Commit is the commit that was found due, or "" if a user asked for the apply.
 	Commit string `json:"commit"`
 	// Drift corrects what the latest drift check found.

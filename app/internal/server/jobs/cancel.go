@@ -38,7 +38,7 @@ func (q *Queue) Cancel(ctx context.Context, repo engine.Repo, which hosting.Canc
 func matchesFilter(which hosting.CancelFilter, job *rivertype.JobRow, a commonArgs) bool {
 	inBranch := which.Branch == "" || a.Branch == which.Branch
 	inEnv := which.Env == "" || a.Env == which.Env
-	inProject := which.Member == nil || a.Member == *which.Member
+	inProject := which.Project == nil || a.Project == *which.Project
 	ofRun := which.Run == 0 || runOf(job) == which.Run
 	inTime := which.Before.IsZero() || job.CreatedAt.Before(which.Before)
 	return a.Number == which.Number && inBranch && inEnv && inProject && ofRun && inTime
@@ -109,8 +109,8 @@ func (a commonArgs) describe() string {
 	switch {
 	case a.Number != 0:
 		return fmt.Sprintf("plan of #%d", a.Number)
-	case a.Member != "":
-		return fmt.Sprintf("apply of %s to %s", a.Member, a.Env)
+	case a.Project != "":
+		return fmt.Sprintf("apply of %s to %s", a.Project, a.Env)
 	}
 	return "apply to " + a.Env
 }

@@ -190,14 +190,14 @@ type mergeReader struct {
 }
 
 // ReadPull implements recording.CommentReader.
-func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
+func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, projectName string, change engine.Change) error {
 	if !slices.Contains(m.read, change.Number) {
 		if err := m.comments.readBeforeMerge(ctx, in.Site, change); err != nil {
 			return err
 		}
 		m.read = append(m.read, change.Number)
 	}
-	return commands.MergedReviews{Handler: m.comments.loop.Commands()}.ReadPull(ctx, st, in, env, member, change)
+	return commands.MergedReviews{Handler: m.comments.loop.Commands()}.ReadPull(ctx, st, in, env, projectName, change)
 }
 
 // readBeforeMerge runs the unread commands that were posted before a pull request's merge, and any later ones that could

@@ -123,7 +123,7 @@ func markPlansCancelled(plans []planning.PullPlan, a PlanArgs, cancelled error) 
 	for i := 0; cancelled != nil && err == nil && i < len(plans); i++ {
 		if p := &plans[i]; p.Report.Status == report.PlanFailed {
 			p.Set = nil
-			p.Report, err = planning.PullInput{Head: a.Head, Number: a.Number}.FailedReport(p.Policy, p.Member, p.Report.Base, cancelled)
+			p.Report, err = planning.PullInput{Head: a.Head, Number: a.Number}.FailedReport(p.Policy, p.Project, p.Report.Base, cancelled)
 		}
 	}
 	return err

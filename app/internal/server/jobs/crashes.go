@@ -92,7 +92,7 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 	if err != nil {
 		return false, err
 	}
-	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Member)
+	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Project)
 	return slices.ContainsFunc(running, func(run hosting.Run) bool { return anyRunning(supervisedIn(run.Apply.Dir, "members", "groups")) }), err
 }
 

@@ -31,9 +31,9 @@ const queueDrift = "drift"
 // driftArgs checks the environments of a repository whose last check is too old.
 type driftArgs struct {
 	RepoKey string `json:"repo"`
-	// Env and Member name one that a person has asked to check now.
-	Env    string `json:"env,omitempty"`
-	Member string `json:"member,omitempty"`
+	// Env and Project name one that a person has asked to check now.
+	Env     string `json:"env,omitempty"`
+	Project string `json:"member,omitempty"`
 	// IfDue marks a scheduled check of Env that the server has passed to the environment's pool of workers.
 	IfDue bool `json:"ifDue,omitempty"`
 }
@@ -73,7 +73,7 @@ func (s *repoSweep) visitDrift(ctx context.Context) error {
 func (j *Jobs) deleteDrift(ctx context.Context, repoKey string, checks []storage.Drift) error {
 	for _, d := range checks {
 		if err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
-			return store.NewDriftChecks(j.DB).Delete(ctx, tx, store.RunTarget{RepoKey: repoKey, Env: d.Env, Member: d.Member})
+			return store.NewDriftChecks(j.DB).Delete(ctx, tx, store.RunTarget{RepoKey: repoKey, Env: d.Env, Project: d.Project})
 		}); err != nil {
 			return err
 		}
@@ -117,13 +117,13 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 			if at.Env.InCI() { // the server has no credentials for it
 				continue
 			}
-			i := slices.IndexFunc(stored, func(d storage.Drift) bool { return d.Env == at.Env.Name && d.Member == at.Member })
+			i := slices.IndexFunc(stored, func(d storage.Drift) bool { return d.Env == at.Env.Name && d.Project == at.Project })
 			due := w.Config.DriftInterval > 0
 			if i >= 0 {
 				due = w.driftIsOld(stored[i])
 				stored = slices.Delete(stored, i, i+1)
 			}
-			isNamed := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
+			isNamed := job.Args.Env == at.Env.Name && job.Args.Project == at.Project
 			requested := isNamed && !job.Args.IfDue
 			var err error
 			switch {
@@ -131,7 +131,7 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 			case isNamed || !w.Queue.ByEnv():
 				err = w.check(ctx, site, branch, at, requested)
 			case job.Args.Env == "":
-				err = w.Queue.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Member: at.Member, IfDue: true})
+				err = w.Queue.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Project: at.Project, IfDue: true})
 			}
 			switch {
 			case errors.Is(err, drift.ErrOverlapped) && requested:
@@ -148,8 +148,8 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 // check stores one environment's result and queues its correction. While an apply runs, it stores
 // nothing and returns drift.ErrOverlapped.
 func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace, requested bool) error {
-	last, _, lastErr := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
-	running, err := w.Facts.RunningIDs(ctx, site.Repo.Key(), at.Env.Name, at.Member)
+	last, _, lastErr := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Project)
+	running, err := w.Facts.RunningIDs(ctx, site.Repo.Key(), at.Env.Name, at.Project)
 	if err := errors.Join(lastErr, err); err != nil || len(running) > 0 {
 		return cmp.Or(err, drift.ErrOverlapped)
 	}
@@ -157,7 +157,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	defer os.RemoveAll(dir)
 	result, err := parallel.Catch(func() (*drift.Result, error) {
 		result, err := drift.Check(runctl.With(ctx, w.options()), w.Stage, drift.Input{
-			Site: site, Branch: branch, Env: at.Env.Name, Member: at.Member, Dir: dir,
+			Site: site, Branch: branch, Env: at.Env.Name, Project: at.Project, Dir: dir,
 		})
 		return &result, err
 	})
@@ -170,7 +170,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	if _, temporary := retryAfter(err); temporary || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
-	d := storage.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.Config.DriftInterval == 0}
+	d := storage.Drift{Env: at.Env.Name, Project: at.Project, CheckedAt: w.Stage.Now(), Unscheduled: w.Config.DriftInterval == 0}
 	correctable := at.Env.ApplyOnMerge
 	var changes []notify.Change
 	switch {
@@ -183,7 +183,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		correctable = correctable && !result.Partial
 		changes = driftChanges(*result)
 	}
-	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
+	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Project, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
 	notifyDrift, err := w.announcer.notifyDrift(ctx, site.Repo, d, changes)
 	if err != nil {
 		return err
@@ -195,7 +195,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !correctable || !needsCorrection(d, last.Apply) {
 			return err
 		}
-		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: site.Repo.Key(), Branch: branch, Env: d.Env, Member: d.Member, Commit: d.Commit, Drift: true}, nil)
+		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: site.Repo.Key(), Branch: branch, Env: d.Env, Project: d.Project, Commit: d.Commit, Drift: true}, nil)
 		return err
 	})
 }
@@ -256,7 +256,7 @@ func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a 
 
 func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (storage.Drift, bool, error) {
 	checks, err := w.Facts.Drift(ctx, a.RepoKey)
-	i := slices.IndexFunc(checks, func(d storage.Drift) bool { return d.Env == a.Env && d.Member == a.Member })
+	i := slices.IndexFunc(checks, func(d storage.Drift) bool { return d.Env == a.Env && d.Project == a.Project })
 	if i < 0 {
 		return storage.Drift{}, false, err
 	}

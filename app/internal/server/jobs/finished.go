@@ -31,7 +31,7 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 			return false
 		}
 		if at.Env.InCI() { // a CI job records it, but the server starts the job for a repair
-			if due, err := repairing.Due(ctx, s.site, at.Member, at.Env.Name, s.Stage.Now()); err != nil || due != nil {
+			if due, err := repairing.Due(ctx, s.site, at.Project, at.Env.Name, s.Stage.Now()); err != nil || due != nil {
 				return false
 			}
 			continue
@@ -48,6 +48,6 @@ func (s *repoSweep) applied(ctx context.Context, at repository.StatusPlace, comm
 	if err != nil {
 		return false
 	}
-	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	return err == nil && env.IsApplied(commit)
 }

@@ -80,7 +80,7 @@ func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool
 	if err != nil {
 		return false, false, err
 	}
-	items, wait, err := w.Reconciler.Reader().UnreadHold(ctx, site, a.Branch, a.Env, a.Member)
+	items, wait, err := w.Reconciler.Reader().UnreadHold(ctx, site, a.Branch, a.Env, a.Project)
 	return len(items) > 0, wait, err
 }
 

@@ -84,7 +84,7 @@ type commonArgs struct {
 	Commit     string            `json:"commit"`
 	Tip        string            `json:"tip"`
 	Env        string            `json:"env"`
-	Member     string            `json:"member"`
+	Project    string            `json:"member"`
 	Delivery   string            `json:"delivery"`
 	Ref        engine.CommentRef `json:"ref"`
 }
@@ -104,7 +104,7 @@ func (j *Jobs) about(ctx context.Context, job *rivertype.JobRow) []slog.Attr {
 	default:
 		attrs = append(attrs, changeAttr(max(a.Number, a.Ref.Number)), slog.String("branch", a.Branch))
 	}
-	return append(attrs, slog.String("env", a.Env), slog.String("member", a.Member))
+	return append(attrs, slog.String("env", a.Env), slog.String("member", a.Project))
 }
 
 func argsOf(job *rivertype.JobRow) commonArgs {

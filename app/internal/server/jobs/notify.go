@@ -96,7 +96,7 @@ func (n *announcer) notifyDrift(ctx context.Context, repo engine.Repo, d storage
 	checks, err := n.facts.Drift(ctx, repo.Key())
 	fresh := d.Roots
 	for _, last := range checks {
-		if last.Env == d.Env && last.Member == d.Member {
+		if last.Env == d.Env && last.Project == d.Project {
 			fresh = lists.Without(fresh, last.Roots)
 		}
 	}
@@ -105,7 +105,7 @@ func (n *announcer) notifyDrift(ctx context.Context, repo engine.Repo, d storage
 			return nil
 		}
 		return n.notifyTx(ctx, tx, repo, notify.Event{
-			Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, Changes: changes, URL: n.loop.Pages + "/",
+			Type: notify.Drift, Env: d.Env, Project: d.Project, Commit: d.Commit, Roots: d.Roots, Changes: changes, URL: n.loop.Pages + "/",
 		})
 	}, err
 }
@@ -166,7 +166,7 @@ func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client,
 }
 
 func notifiedFact(a *applying.Apply) hosting.Fact[mergestatus.Calls] {
-	return hosting.NewFact[mergestatus.Calls]("notified", a.Report.Env, a.Member)
+	return hosting.NewFact[mergestatus.Calls]("notified", a.Report.Env, a.Project)
 }
 
 // notifyRun returns a write that queues some notifications of an apply. It stores why each root is stuck, so that this is
@@ -176,7 +176,7 @@ func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
 			e.Env = a.Report.Env
-			e.Member = a.Member
+			e.Project = a.Project
 			e.Correction = a.Correction != nil
 			e.URL = n.loop.RunURL(runID, a.Report.Head)
 			if err := n.notifyTx(ctx, tx, repo, e); err != nil {
@@ -191,9 +191,9 @@ func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying
 }
 
 // AnnounceRecorded implements hosting.Announcer.
-func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
+func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, projectName, token string, changes record.Changes) error {
 	events := []notify.Event{recordedEvent(token, changes)}
-	fact := hosting.NewFact[hosting.Text]("announced", changes.Env, member)
+	fact := hosting.NewFact[hosting.Text]("announced", changes.Env, projectName)
 	last, err := fact.Load(ctx, n.facts, repo)
 	if err != nil || string(last) == token || len(events[0].Roots) == 0 {
 		return err
@@ -201,7 +201,7 @@ func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, memb
 	if err := n.addPulls(ctx, repo, events); err != nil {
 		return err
 	}
-	events[0].Member = member
+	events[0].Project = projectName
 	events[0].URL = n.loop.Pages + "/"
 	return n.db.InTx(ctx, func(tx *sql.Tx) error {
 		if err := n.notifyTx(ctx, tx, repo, events[0]); err != nil {
@@ -241,8 +241,8 @@ func (n *announcer) addPulls(ctx context.Context, repo engine.Repo, events []not
 }
 
 // AnnounceStall implements hosting.Announcer.
-func (n *announcer) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error {
-	events := []notify.Event{{Type: notify.Failed, Env: env, Member: member, Commit: commit, PullRequests: []int{number}, URL: n.loop.Pages + "/"}}
+func (n *announcer) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, projectName string) error {
+	events := []notify.Event{{Type: notify.Failed, Env: env, Project: projectName, Commit: commit, PullRequests: []int{number}, URL: n.loop.Pages + "/"}}
 	if err := n.addPulls(ctx, repo, events); err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ type applySlot struct {
 
 // takeSlot adds a job to those of its environment, or snoozes it if it must wait for them.
 func (w *applyWorker) takeSlot(ctx context.Context, job *river.Job[ApplyArgs]) (*applySlot, error) {
-	s := &applySlot{applyTable: &w.applyTable, job: job.JobRow, key: [2]string{job.Args.RepoKey, project.LeaseKey(job.Args.Env, job.Args.Member)}}
+	s := &applySlot{applyTable: &w.applyTable, job: job.JobRow, key: [2]string{job.Args.RepoKey, project.LeaseKey(job.Args.Env, job.Args.Project)}}
 	running, err := w.runningIDs(ctx, job.Args)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (a ApplyArgs) runsAlone() bool {
 }
 
 func (w *applyWorker) runningIDs(ctx context.Context, a ApplyArgs) ([]int64, error) {
-	return w.Facts.RunningIDs(ctx, a.RepoKey, a.Env, a.Member)
+	return w.Facts.RunningIDs(ctx, a.RepoKey, a.Env, a.Project)
 }
 
 // without returns the runs that none of the jobs is working on.
@@ -143,7 +143,7 @@ var errOtherApply = errors.New("another apply is running")
 
 // overlap returns the running applies, if a job may start beside them.
 func (w *applyWorker) overlap(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot) (applying.Overlap, error) {
-	running, err := w.Facts.Running(ctx, site.Repo, a.Env, a.Member)
+	running, err := w.Facts.Running(ctx, site.Repo, a.Env, a.Project)
 	o := applying.Overlap{Lease: &s.env.lease, Running: hosting.Applies(running)}
 	if err != nil || len(running) == 0 {
 		return o, err

@@ -96,7 +96,7 @@ func (w *partWorker) plan(ctx context.Context, a partArgs) ([]byte, error) {
 }
 
 func (a partArgs) checkoutKey() string {
-	return fmt.Sprintf("%d %q %q %s", a.Plan, a.Env, a.Member, a.Basis)
+	return fmt.Sprintf("%d %q %q %s", a.Plan, a.Env, a.Project, a.Basis)
 }
 
 func (w *partWorker) checkOut(ctx context.Context, site *repository.Client, a partArgs) (*checkout, error) {

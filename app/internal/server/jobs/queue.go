@@ -118,8 +118,8 @@ func (q *Queue) QueueTick(ctx context.Context, repo engine.Repo, branch string) 
 }
 
 // QueueApply implements hosting.Queue.
-func (q *Queue) QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error {
-	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit})
+func (q *Queue) QueueApply(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string) error {
+	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Project: projectName, Commit: commit})
 }
 
 // RequestPlan implements hosting.Queue.
@@ -134,13 +134,13 @@ func (q *Queue) RequestPlan(ctx context.Context, repo engine.Repo, number int, h
 }
 
 // RequestApply implements hosting.Queue.
-func (q *Queue) RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error {
-	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member})
+func (q *Queue) RequestApply(ctx context.Context, repo engine.Repo, branch, env, projectName string) error {
+	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Project: projectName})
 }
 
 // RequestRoots implements hosting.Queue.
-func (q *Queue) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error {
-	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
+func (q *Queue) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, projectName string, roots []string) error {
+	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Project: projectName, Only: true, Roots: strings.Join(roots, "\n")})
 }
 
 // QueueCommand stores a comment as received, and queues the job that runs its commands.
@@ -181,22 +181,22 @@ func (q *Queue) QueueReplan(ctx context.Context, repo engine.Repo, change engine
 }
 
 // QueueBeside implements hosting.Queue.
-func (q *Queue) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error {
-	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit, Beside: newest})
+func (q *Queue) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string, newest int64) error {
+	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Project: projectName, Commit: commit, Beside: newest})
 }
 
 // IsApplying implements hosting.Queue.
-func (q *Queue) IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error) {
+func (q *Queue) IsApplying(ctx context.Context, repo engine.Repo, env, projectName string) (bool, error) {
 	running, err := q.listJobs(ctx, river.NewJobListParams().Kinds(ApplyArgs{}.Kind()).States(rivertype.JobStateRunning))
 	return slices.ContainsFunc(running, func(job *rivertype.JobRow) bool {
 		a := argsOf(job)
-		return a.repoKey() == repo.Key() && a.Env == env && a.Member == member
+		return a.repoKey() == repo.Key() && a.Env == env && a.Project == projectName
 	}), err
 }
 
 // RequestDrift implements hosting.Queue.
-func (q *Queue) RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error {
-	return q.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Member: member})
+func (q *Queue) RequestDrift(ctx context.Context, repo engine.Repo, env, projectName string) error {
+	return q.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Project: projectName})
 }
 
 // Revisit implements hosting.Queue.

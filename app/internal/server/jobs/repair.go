@@ -30,7 +30,7 @@ func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a Appl
 			return err
 		}
 		ended := context.WithoutCancel(ctx) // the server may be stopping
-		if err := errors.Join(w.announceRepair(ended, in.Site, in.Member, *result), w.clearRepaired(ended, a, result.Apply)); err != nil {
+		if err := errors.Join(w.announceRepair(ended, in.Site, in.Project, *result), w.clearRepaired(ended, a, result.Apply)); err != nil {
 			w.Stage.Fault(ctx, fmt.Errorf("announcing repair %d: %w", result.Number, err))
 		}
 	}
@@ -49,7 +49,7 @@ func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *appl
 	return w.DB.InTx(ctx, write)
 }
 
-func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
+func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, projectName string, r repairing.Result) error {
 	row := hosting.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: "#" + strconv.Itoa(r.PR) + "; " + r.Env + ": " + r.Describe(strconv.Quote)}
 	switch {
 	case r.LockID != "":
@@ -59,15 +59,15 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 		row.Detail += ": it had started, and may have changed something; see chant audit"
 	}
 	events := repairEvents(r)
-	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.announcer.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
+	return errors.Join(w.Reconciler.PublishRepair(ctx, client, projectName, "", r), w.announcer.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
 		for _, e := range events {
 			if err == nil {
 				e.Env = r.Env
-				e.Member = member
+				e.Project = projectName
 				e.Replace = r.Replace
 				e.Correction = r.Drift
-				e.URL = w.Reconciler.RepairURL(client.Repo, member, r.Repair)
+				e.URL = w.Reconciler.RepairURL(client.Repo, projectName, r.Repair)
 				err = w.announcer.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}

@@ -28,7 +28,7 @@ func (q *Queue) Stranded(ctx context.Context, repo engine.Repo) (stranded []host
 	for _, job := range jobs {
 		if a := argsOf(job); a.repoKey() == repo.Key() {
 			_, pool := q.pools.Split(job.Queue)
-			stranded = append(stranded, hosting.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Member: a.Member, Number: a.Number, Head: a.Head})
+			stranded = append(stranded, hosting.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Project: a.Project, Number: a.Number, Head: a.Head})
 		}
 	}
 	return stranded, err

@@ -75,7 +75,7 @@ func (m *troubleMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do 
 	var fact hosting.Fact[mergestatus.Trouble]
 	switch job.Kind {
 	case gather.StageRecord, gather.JobTick, project.StageApply:
-		fact = gather.TroubleFact(job.Kind, a.Branch, a.Env, a.Member)
+		fact = gather.TroubleFact(job.Kind, a.Branch, a.Env, a.Project)
 	case gather.JobSettle:
 		if a.Subject == store.SubjectBranch {
 			fact = gather.TroubleFact(job.Kind, a.Name, "", "")
@@ -117,7 +117,7 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch string, fact hos
 
 // endLeaseWait clears the stored reason of an apply job that has waited for its lease, and now has it.
 func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
-	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Env, a.Member)
+	fact := gather.TroubleFact(project.StageApply, a.Branch, a.Env, a.Project)
 	t, err := fact.Load(ctx, j.Facts, repo)
 	if err != nil || t.Holder == "" {
 		return err

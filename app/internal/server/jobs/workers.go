@@ -200,7 +200,7 @@ func (w *planWorker) save(ctx context.Context, site *repository.Client, job *riv
 	}
 	for _, p := range done.Plans {
 		w.Metrics.Planned(string(p.Report.Status), took)
-		w.Log.InfoContext(ctx, "plan", "env", p.Report.Env, "member", p.Member, "commit", a.Head,
+		w.Log.InfoContext(ctx, "plan", "env", p.Report.Env, "member", p.Project, "commit", a.Head,
 			"status", p.Report.Status, "digest", p.Report.Digest.String(), "took", took.Round(time.Millisecond))
 	}
 	return nil

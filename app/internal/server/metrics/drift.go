@@ -8,10 +8,10 @@ import (
 
 // Drift is the latest drift check of an environment.
 type Drift struct {
-	Repository, Env, Member string
-	Roots                   int
-	Failed                  bool
-	CheckedAt               time.Time
+	Repository, Env, Project string
+	Roots                    int
+	Failed                   bool
+	CheckedAt                time.Time
 }
 
 // driftDescs describes the drifted roots, the failure and the time of a check.
@@ -29,6 +29,6 @@ func (d Drift) collect(to chan<- prometheus.Metric) {
 		values[failed] = 1
 	}
 	for desc, value := range values {
-		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, d.Repository, d.Env, d.Member)
+		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, d.Repository, d.Env, d.Project)
 	}
 }

@@ -8,8 +8,8 @@ import (
 
 // Unapplied is the oldest merge that waits in an environment for one reason.
 type Unapplied struct {
-	Repository, Env, Member, Reason string
-	Age                             time.Duration
+	Repository, Env, Project, Reason string
+	Age                              time.Duration
 }
 
 func unappliedDesc() *prometheus.Desc {
@@ -18,5 +18,5 @@ func unappliedDesc() *prometheus.Desc {
 }
 
 func (u Unapplied) collect(to chan<- prometheus.Metric) {
-	to <- prometheus.MustNewConstMetric(unappliedDesc(), prometheus.GaugeValue, max(0, u.Age.Seconds()), u.Repository, u.Env, u.Member, u.Reason)
+	to <- prometheus.MustNewConstMetric(unappliedDesc(), prometheus.GaugeValue, max(0, u.Age.Seconds()), u.Repository, u.Env, u.Project, u.Reason)
 }

@@ -37,7 +37,7 @@ type Event struct {
 	Time       time.Time `json:"time"`
 	Repository string    `json:"repository"` // host/owner/name
 	Env        string    `json:"env"`
-	Member     string    `json:"member,omitempty"` // the workspace project
+	Project    string    `json:"member,omitempty"`
 	Commit     string    `json:"commit"`
 	// Roots is empty if an apply failed as a whole.
 	Roots        []string `json:"roots,omitempty"`

@@ -25,8 +25,8 @@ func slackMessage(e Event) ([]byte, error) {
 		what += " (drift correction)"
 	}
 	text := "*" + what + "* in " + code(e.Env) + " of " + code(e.Repository)
-	if e.Member != "" {
-		text += ", member " + code(e.Member)
+	if e.Project != "" {
+		text += ", member " + code(e.Project)
 	}
 	text += " at " + code(project.Short(e.Commit))
 	text += list("\n• ", "\n• ", e.Roots, e.rootLine) + list("\nReplace: ", ", ", e.Replace, code) + list("\n", "\n", e.PullRequests, e.pullLine)

@@ -20,10 +20,10 @@ type Freeze struct {
 
 // Frozen is a freeze of some Roots, or else of all but Except.
 type Frozen struct {
-	Repo, Env, Member, URL string
-	Roots, Except          []string
-	By, Reason             string
-	Since                  time.Time
+	Repo, Env, Project, URL string
+	Roots, Except           []string
+	By, Reason              string
+	Since                   time.Time
 }
 
 // SignIn is the page for a visitor who is not signed in.
@@ -47,7 +47,7 @@ type Pull struct {
 }
 
 // PullPlan is the state of a pull request in one environment and project.
-type PullPlan struct{ Env, Member, Verdict, URL string }
+type PullPlan struct{ Env, Project, Verdict, URL string }
 
 // Resources is the progress of an apply. Rows may list fewer than Total.
 type Resources struct {

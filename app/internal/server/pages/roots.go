@@ -37,7 +37,7 @@ func (Roots) template() string { return "roots" }
 
 // RootGroup has the roots of one environment and workspace project.
 type RootGroup struct {
-	Repo, Env, Member         string
+	Repo, Env, Project        string
 	ListURL, GraphURL, RunURL string
 	InCI                      bool
 	Drift                     *Drift // nil if not checked

@@ -57,7 +57,7 @@ type Home struct {
 type Unapplied struct {
 	Repo, Title, URL string
 	Number           int
-	Env, Member      string
+	Env, Project     string
 	MergedAt         time.Time
 	Reason, Status   string
 	NeedsOperator    bool
@@ -78,7 +78,7 @@ type Env struct {
 	Green        string // newest green commit
 	Status       string // of the newest run
 	RunURL       string
-	Member       string
+	Project      string
 	AppliedURL   string
 	RootsURL     string
 	Drift        *Drift // nil if not checked
@@ -97,20 +97,20 @@ type Runs struct {
 
 // RunLine is one run in a list.
 type RunLine struct {
-	URL, Repo, Env, Member string
-	Stage, Status          string
-	What                   string // "#12" or a short commit
-	Verdict                string
-	At                     time.Time
-	Merge                  *Merge // nil for an external run
-	Title                  string // replaces Stage and What
+	URL, Repo, Env, Project string
+	Stage, Status           string
+	What                    string // "#12" or a short commit
+	Verdict                 string
+	At                      time.Time
+	Merge                   *Merge // nil for an external run
+	Title                   string // replaces Stage and What
 }
 
 // Run is one plan or apply, from its start on.
 type Run struct {
 	Frame
 	Repo, RepoURL  string
-	Env, Member    string
+	Env, Project   string
 	Stage, Status  string
 	Verdict        string // the note's heading without its first words
 	Head, Base     string

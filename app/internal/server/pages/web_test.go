@@ -206,7 +206,7 @@ func TestForeignTextIsEscapedAndSecretsAreHidden(t *testing.T) {
 	plan := planPage(t, evil)
 	plan.Members = []PlanMember{{Name: evil, Error: evil, Holes: []Hole{{evil, evil}}, Changes: []Change{{Name: evil, Lines: []changes.Line{{Op: changes.Added, Text: evil}}}}}}
 	for name, page := range map[string]Page{"run": run, "plan": plan, "gates": Gates{Gates: []Gate{{Op: evil, Approve: evil}}},
-		"home":       Home{Frame: Frame{User: evil}, Pulls: []Pull{{Repo: evil, Title: evil, Author: evil, Plans: []PullPlan{{Env: evil, Member: evil, Verdict: evil}}}}},
+		"home":       Home{Frame: Frame{User: evil}, Pulls: []Pull{{Repo: evil, Title: evil, Author: evil, Plans: []PullPlan{{Env: evil, Project: evil, Verdict: evil}}}}},
 		"resources":  Run{Resources: Resources{Total: 1, Rows: []Resource{{evil, evil, evil, evil, evil}}}},
 		"deliveries": Deliveries{Deliveries: []Delivery{{GUID: evil, Event: evil, Outcome: evil}}}, "message": Message{Text: evil},
 		"delivery": DeliveryPage{Headers: evil, Body: evil, Delivery: Delivery{Event: evil, Action: evil, Outcome: evil, Repo: evil, Forge: evil}},

@@ -49,12 +49,12 @@ const (
 	Unplanned PlanState = "none"
 )
 
-// Pull is an open pull request in one environment and workspace member.
+// Pull is an open pull request in one environment and workspace project.
 type Pull struct {
-	Number int       `json:"number"`
-	Title  string    `json:"title"`
-	Member string    `json:"member,omitempty"`
-	Plan   PlanState `json:"plan"`
+	Number  int       `json:"number"`
+	Title   string    `json:"title"`
+	Project string    `json:"member,omitempty"`
+	Plan    PlanState `json:"plan"`
 	// ApprovedNow reports that it lacks nothing under the present rules.
 	ApprovedNow bool     `json:"approvedNow"`
 	Lacks       []string `json:"lacks,omitempty"`
@@ -64,10 +64,10 @@ type Pull struct {
 
 // Merge is a merged pull request that has not applied.
 type Merge struct {
-	Number int    `json:"number"`
-	Title  string `json:"title"`
-	Member string `json:"member,omitempty"`
-	Status string `json:"status"`
+	Number  int    `json:"number"`
+	Title   string `json:"title"`
+	Project string `json:"member,omitempty"`
+	Status  string `json:"status"`
 }
 
 // Failed reports that something could not be read, or that an environment could not apply.
@@ -143,7 +143,7 @@ func (l *lines) env(env Env) {
 		l.pull(p)
 	}
 	for _, m := range env.Merges {
-		l.addf(2, "merged #%d%s: %s", m.Number, inMember(m.Member), m.Title)
+		l.addf(2, "merged #%d%s: %s", m.Number, inProject(m.Project), m.Title)
 		l.addf(3, "has not applied, so these rules would hold for it; now: %s", m.Status)
 	}
 }
@@ -170,7 +170,7 @@ func (l *lines) change(c central.Impact) {
 }
 
 func (l *lines) pull(p Pull) {
-	l.addf(2, "open #%d%s: %s", p.Number, inMember(p.Member), p.Title)
+	l.addf(2, "open #%d%s: %s", p.Number, inProject(p.Project), p.Title)
 	switch {
 	case p.Plan == Failed:
 		l.addf(3, "its plan failed; the next one would be under these rules")
@@ -191,9 +191,9 @@ func (l *lines) pull(p Pull) {
 	}
 }
 
-func inMember(member string) string {
-	if member == "" {
+func inProject(projectName string) string {
+	if projectName == "" {
 		return ""
 	}
-	return " in " + member
+	return " in " + projectName
 }

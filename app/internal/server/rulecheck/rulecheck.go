@@ -128,7 +128,7 @@ func (c *Check) addEnv(ctx context.Context, policy guards.Policy) {
 func (c *Check) mergesIn(env string) (merges []Merge) {
 	for _, u := range c.Unapplied {
 		if u.RepoKey == c.Client.Repo.Key() && u.Env == env {
-			merges = append(merges, Merge{Number: u.Number, Title: note.Plain(u.Title), Member: u.Member, Status: note.Plain(u.Status)})
+			merges = append(merges, Merge{Number: u.Number, Title: note.Plain(u.Title), Project: u.Project, Status: note.Plain(u.Status)})
 		}
 	}
 	return merges
@@ -164,7 +164,7 @@ func (c *Check) pullsIn(ctx context.Context, policy guards.Policy, policies []st
 }
 
 func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, policy guards.Policy, plan hosting.Plan) (Pull, error) {
-	pull.Member = plan.Member
+	pull.Project = plan.Project
 	if plan.Report.Status != report.Planned {
 		pull.Plan = Failed
 		return pull, nil
@@ -183,7 +183,7 @@ func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, pol
 }
 
 func (c *Check) lacks(ctx context.Context, client *repository.Client, change engine.Change, declared guards.Policy, plan hosting.Plan) ([]string, error) {
-	inForce, err := gather.InForce(ctx, client, declared, plan.Member)
+	inForce, err := gather.InForce(ctx, client, declared, plan.Project)
 	if err != nil {
 		return nil, err
 	}

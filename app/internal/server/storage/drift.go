@@ -17,7 +17,7 @@ import (
 // Drift is the latest drift check of an environment.
 type Drift struct {
 	Env       string    `json:"-"`
-	Member    string    `json:"-"` // the workspace project
+	Project   string    `json:"-"`
 	CheckedAt time.Time `json:"-"`
 	// Commit is the applied commit that was planned. It may be empty if Error is set.
 	Commit string `json:"commit"`
@@ -85,7 +85,7 @@ func (f *Facts) AllDrift(ctx context.Context, newest []ListedRun) (map[string][]
 }
 
 func driftOf(row store.DriftCheck) (Drift, error) {
-	d := Drift{Env: row.Env, Member: row.Member, CheckedAt: row.CheckedAt}
+	d := Drift{Env: row.Env, Project: row.Project, CheckedAt: row.CheckedAt}
 	if err := json.Unmarshal([]byte(row.Result), &d); err != nil {
 		return d, fmt.Errorf("drift check of %s: %w", row.Env, err)
 	}
@@ -114,6 +114,6 @@ func (f *Facts) SaveDrift(ctx context.Context, tx *sql.Tx, repoKey string, d Dri
 		return fmt.Errorf("storing the drift check of %s: %w", d.Env, err)
 	}
 	return store.NewDriftChecks(f.DB).Put(ctx, tx, store.DriftCheck{
-		RunTarget: store.RunTarget{RepoKey: repoKey, Env: d.Env, Member: d.Member}, CheckedAt: d.CheckedAt, Result: string(result),
+		RunTarget: store.RunTarget{RepoKey: repoKey, Env: d.Env, Project: d.Project}, CheckedAt: d.CheckedAt, Result: string(result),
 	})
 }

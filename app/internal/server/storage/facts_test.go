@@ -168,15 +168,15 @@ func TestAPlanIsReadBackAsItWasShown(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	plan := func(env, member, hex string) planning.PullPlan {
+	plan := func(env, projectName, hex string) planning.PullPlan {
 		r := reportOf(t, report.Plan, report.Planned)
 		var err error
 		r.Digest, err = digest.Parse("jcs1-sha256:" + hex + "00112233445566778899aabbccddeeff00112233445566778899aabbccddee")
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.Env, r.Member = env, member
-		return planning.PullPlan{Policy: guards.Policy{Env: project.Env{Name: env}}, Member: member, Report: r, Tree: "tree of " + hex}
+		r.Env, r.Project = env, projectName
+		return planning.PullPlan{Policy: guards.Policy{Env: project.Env{Name: env}}, Project: projectName, Report: r, Tree: "tree of " + hex}
 	}
 	save("h1", "b1", plan("prod", "", "aa"))
 	save("h2", "b1", plan("prod", "", "bb"), plan("staging", "", "bb"))

@@ -10,13 +10,13 @@ import (
 )
 
 // RunningIDs lists the applies of an environment and workspace project that have not ended, oldest first.
-func (f *Facts) RunningIDs(ctx context.Context, repoKey, env, member string) ([]int64, error) {
-	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Member: member}, string(hosting.RunRunning))
+func (f *Facts) RunningIDs(ctx context.Context, repoKey, env, projectName string) ([]int64, error) {
+	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Project: projectName}, string(hosting.RunRunning))
 }
 
 // Running implements hosting.Store.
-func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member string) ([]hosting.Run, error) {
-	ids, err := f.RunningIDs(ctx, repo.Key(), env, member)
+func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, projectName string) ([]hosting.Run, error) {
+	ids, err := f.RunningIDs(ctx, repo.Key(), env, projectName)
 	if err != nil {
 		return nil, err
 	}
@@ -25,8 +25,8 @@ func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member strin
 }
 
 // RunsAt implements hosting.Store.
-func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]hosting.Run, error) {
-	ids, err := f.Runs.IDsAt(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, commit)
+func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, projectName, commit string) ([]hosting.Run, error) {
+	ids, err := f.Runs.IDsAt(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Project: projectName}, commit)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 func (f *Facts) Repairs(ctx context.Context, targets ...store.RunTarget) (map[store.RunTarget][]reconciling.StoredRepair, error) {
 	keys := map[RepoFact[[]reconciling.StoredRepair]]store.RunTarget{}
 	for _, t := range targets {
-		keys[FactOf(t.RepoKey, reconciling.RepairsFact(t.Env, t.Member))] = t
+		keys[FactOf(t.RepoKey, reconciling.RepairsFact(t.Env, t.Project))] = t
 	}
 	stored, err := LoadFacts(ctx, f.DB, slices.Collect(maps.Keys(keys)))
 	all := map[store.RunTarget][]reconciling.StoredRepair{}

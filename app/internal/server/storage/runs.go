@@ -18,8 +18,8 @@ import (
 )
 
 // NewestRun implements hosting.Store.
-func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member string) (hosting.Run, bool, error) {
-	row, err := f.Runs.Newest(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member})
+func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, projectName string) (hosting.Run, bool, error) {
+	row, err := f.Runs.Newest(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Project: projectName})
 	if errors.Is(err, store.ErrNotFound) {
 		return hosting.Run{}, false, nil
 	}
@@ -31,8 +31,8 @@ func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member str
 }
 
 // RunCarrying implements hosting.Store.
-func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (hosting.Run, bool, error) {
-	row, err := f.Runs.Carrying(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, merge)
+func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, projectName, merge string) (hosting.Run, bool, error) {
+	row, err := f.Runs.Carrying(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Project: projectName}, merge)
 	if errors.Is(err, store.ErrNotFound) {
 		return hosting.Run{}, false, nil
 	}
@@ -106,13 +106,13 @@ type saved struct {
 }
 
 // NewJournal returns the journal of an apply that is about to start.
-func (f *Facts) NewJournal(repo engine.Repo, env, member string) *Journal {
-	return &Journal{facts: f, repo: repo, target: store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}}
+func (f *Facts) NewJournal(repo engine.Repo, env, projectName string) *Journal {
+	return &Journal{facts: f, repo: repo, target: store.RunTarget{RepoKey: repo.Key(), Env: env, Project: projectName}}
 }
 
 // Reopen returns the journal of a stored apply, to resume it.
 func (f *Facts) Reopen(repo engine.Repo, k hosting.Run) *Journal {
-	j := f.NewJournal(repo, k.Apply.Report.Env, k.Apply.Member)
+	j := f.NewJournal(repo, k.Apply.Report.Env, k.Apply.Project)
 	j.saved = saved{k.ID, k.Saves, len(eventsOf(k.Apply))}
 	return j
 }

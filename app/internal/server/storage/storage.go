@@ -58,7 +58,7 @@ func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, hea
 		for _, p := range plans {
 			key := store.PlanKey{
 				PlanTarget: store.PlanTarget{
-					RepoKey: repo.Key(), Env: p.Policy.Env.Name, Member: p.Member,
+					RepoKey: repo.Key(), Env: p.Policy.Env.Name, Project: p.Project,
 					Number: number, Head: head, BaseBranch: baseBranch,
 				},
 				BaseTip: baseTip,
@@ -124,8 +124,8 @@ func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s hosting.Subj
 const mostEarlier = 5
 
 // Earlier implements hosting.Store.
-func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]hosting.Plan, error) {
-	target := store.PlanTarget{RepoKey: repo.Key(), Env: env, Member: member, Number: number}
+func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, projectName string, current digest.Digest) ([]hosting.Plan, error) {
+	target := store.PlanTarget{RepoKey: repo.Key(), Env: env, Project: projectName, Number: number}
 	ids, err := f.Plans.Earlier(ctx, target, current, mostEarlier)
 	if err != nil {
 		return nil, err
@@ -154,8 +154,8 @@ func (f *Facts) plansByID(ctx context.Context, ids []int64) ([]hosting.Plan, err
 }
 
 // PullPlan implements recording.PullPlans.
-func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, member string) (recording.StoredPlan, bool, error) {
-	row, err := f.Plans.Newest(ctx, store.PlanTarget{RepoKey: repo.Key(), Env: env, Member: member, Number: number, Head: head})
+func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head, env, projectName string) (recording.StoredPlan, bool, error) {
+	row, err := f.Plans.Newest(ctx, store.PlanTarget{RepoKey: repo.Key(), Env: env, Project: projectName, Number: number, Head: head})
 	if errors.Is(err, store.ErrNotFound) {
 		return recording.StoredPlan{}, false, nil
 	}
@@ -178,7 +178,7 @@ func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, hosting.Plan, e
 
 func decodePlan(row store.Plan) (k hosting.Plan, err error) {
 	k = hosting.Plan{
-		ID: row.ID, Env: row.Env, Member: row.Member, Head: row.Head,
+		ID: row.ID, Env: row.Env, Project: row.Project, Head: row.Head,
 		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: recording.StoredPlan{Tree: row.Tree},
 	}
 	k.Report, err = report.Parse(row.Report)

@@ -195,7 +195,7 @@ func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) 
 func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
 	keys := make([]RepoFact[hosting.Overtaken], len(runs))
 	for i, run := range runs {
-		keys[i] = FactOf(run.RepoKey, hosting.OvertakenFact(run.Env, run.Member))
+		keys[i] = FactOf(run.RepoKey, hosting.OvertakenFact(run.Env, run.Project))
 	}
 	stored, err := LoadFacts(ctx, f.DB, keys)
 	if err != nil {

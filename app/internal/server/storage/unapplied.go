@@ -36,7 +36,7 @@ func Unapplied(ctx context.Context, db *store.DB) (all []UnappliedMerge, _ error
 		}
 	}
 	slices.SortFunc(all, func(a, b UnappliedMerge) int {
-		return cmp.Or(a.MergedAt.Compare(b.MergedAt), cmp.Compare(a.RepoKey, b.RepoKey), cmp.Compare(a.Number, b.Number), cmp.Compare(a.Env, b.Env), cmp.Compare(a.Member, b.Member))
+		return cmp.Or(a.MergedAt.Compare(b.MergedAt), cmp.Compare(a.RepoKey, b.RepoKey), cmp.Compare(a.Number, b.Number), cmp.Compare(a.Env, b.Env), cmp.Compare(a.Project, b.Project))
 	})
 	return all, err
 }
@@ -45,7 +45,7 @@ func Unapplied(ctx context.Context, db *store.DB) (all []UnappliedMerge, _ error
 func OldestByReason(all []UnappliedMerge) (oldest []UnappliedMerge) {
 	seen := map[[4]string]bool{}
 	for _, u := range all {
-		key := [4]string{u.RepoKey, u.Env, u.Member, string(u.Reason)}
+		key := [4]string{u.RepoKey, u.Env, u.Project, string(u.Reason)}
 		if !seen[key] {
 			oldest = append(oldest, u)
 		}

@@ -33,10 +33,10 @@ import (
 
 // ApplyInput names the environment and the commit to apply. A green commit is one whose required checks have passed.
 type ApplyInput struct {
-	Site   *repository.Site
-	Branch string
-	Env    string
-	Member string // workspace project, "" for the top-level one
+	Site    *repository.Site
+	Branch  string
+	Env     string
+	Project string // "" for the top-level project
 	// Commit is the commit to apply; "" means the newest green one.
 	Commit string
 	// Base is the base of the first apply; "" means the previous green commit, or else the parent.
@@ -49,8 +49,8 @@ type ApplyInput struct {
 	Comments CommentReader
 	// Job is set in a CI job. The apply then records missing merges first, and notes on the ledger what it has seen.
 	Job bool
-	// OnlyMember limits that recording to the workspace project Member.
-	OnlyMember bool
+	// OnlyProject limits that recording to Project.
+	OnlyProject bool
 	// IfDue implies Job, and makes Run return ErrNotDue if nothing has changed since the last job.
 	IfDue bool
 	// WaveGate gates each wave after the first. Wave is the only wave to apply, from 1; 0 means all.

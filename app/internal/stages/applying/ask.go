@@ -81,7 +81,7 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 	switch {
 	case r.Kind == applygates.Hotfix:
 		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
-		return guards.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
+		return guards.Question{Site: k.site, Project: a.Project, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
 	case r.Kind == applygates.Owners:
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
 		return release.Owners(r.Component, a.Commit, r.Plan.Side()), err

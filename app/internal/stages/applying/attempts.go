@@ -70,7 +70,7 @@ func coveringOp(a *Apply, member string) string {
 		case v.By.Op != "":
 			return v.By.Op
 		default:
-			return project.OpPull(v.By.PR, a.Member)
+			return project.OpPull(v.By.PR, a.Project)
 		}
 	}
 	return a.Op

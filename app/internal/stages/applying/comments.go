@@ -43,7 +43,7 @@ func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Ta
 // RuleOnLedger returns the review rule of a gate whose plan is stored on the ledger. See [RuleAt].
 func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, scope applygates.Scope, line report.Line) (*gate.ReviewRule, error) {
 	approval := gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: scope.Env.Name}, Digest: line.Digest, Sources: line.Sources}
-	doc, _, err := guards.WaitingFor(snap, project.LedgerPrefix(scope.Member), approval)
+	doc, _, err := guards.WaitingFor(snap, project.LedgerPrefix(scope.Project), approval)
 	if err != nil {
 		return nil, err
 	}

@@ -121,19 +121,19 @@ func explainDrift(a *Apply, covered cover.Report) {
 
 func correctionFiles(a *Apply, snap *ledger.Snapshot, done record.Apply) ([]ledger.File, error) {
 	done.Correction = a.Correction.Number
-	return CorrectionFiles(snap, a.Member, done)
+	return CorrectionFiles(snap, a.Project, done)
 }
 
 // CorrectionFiles returns the record that ends a correction. A correction without changes needs one only if it has
 // waited at a gate, so that the gate stops waiting.
-func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([]ledger.File, error) {
-	prefix := project.LedgerPrefix(member)
+func CorrectionFiles(snap *ledger.Snapshot, projectName string, done record.Apply) ([]ledger.File, error) {
+	prefix := project.LedgerPrefix(projectName)
 	path := record.CorrectionPath(prefix, done.Env, done.Commit, done.Correction)
 	if _, found, err := snap.Read(path); err != nil || found {
 		return nil, err
 	}
 	if done.Via == record.ViaNothing {
-		lines, err := guards.GateLines(snap, prefix, project.OpGreen(done.Commit, member))
+		lines, err := guards.GateLines(snap, prefix, project.OpGreen(done.Commit, projectName))
 		if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool {
 			return l.Environment == done.Env && project.DriftOf(l.Gate) == done.Correction
 		}) {

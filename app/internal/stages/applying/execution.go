@@ -78,7 +78,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return save(ctx, ex.in.Journal, a) },
-		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
+		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Project: ex.in.Project, Commit: a.State.Commit}, Token: a.Token,
 	}, errors.Join(ex.session.ResetWorktrees(), ex.reader.ResetWorktrees())
 }
 

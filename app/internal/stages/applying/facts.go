@@ -27,7 +27,7 @@ func (a *Apply) span() rootstate.Span {
 
 // Scope returns the environment, merges and review rule by which approvals at the apply's gates are judged.
 func (a *Apply) Scope() applygates.Scope {
-	s := applygates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
+	s := applygates.Scope{Span: a.span(), Project: a.Project, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
 	if a.Set != nil {
 		s.Unchanged = sync.OnceValue(a.Set.NotRun)
 	}

@@ -155,11 +155,11 @@ func waitingComponents(a *Apply) (components []string) {
 // has applied.
 func HotfixLine(snap *ledger.Snapshot, t Target, named report.Line) (report.Line, error) {
 	plans, err := guards.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
-	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.member) == named.Op })
+	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.projectName) == named.Op })
 	if len(plans) == 0 || !unapplied {
 		return report.Line{}, err
 	}
 	named.Sources = plans[len(plans)-1].Sources
-	named.Member = t.member
+	named.Project = t.projectName
 	return named, err
 }

@@ -71,7 +71,7 @@ func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	defer repository.SetSnapshot(in.Site, nil)
 	_, err = recording.Record(ctx, st, recording.RecordInput{
 		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
-		Member: in.Member, OnlyMember: in.OnlyMember, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress, Held: in.Held,
+		Project: in.Project, OnlyProject: in.OnlyProject, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress, Held: in.Held,
 	})
 	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
 		return nil // the apply plans too, and reports the failure on the forge
@@ -84,6 +84,6 @@ func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
 		return nil
 	}
 	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
-		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Member), in.Env), Content: mark.JSON()}}, nil
+		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Project), in.Env), Content: mark.JSON()}}, nil
 	}))
 }

@@ -52,7 +52,7 @@ func (a *Apply) opOf(g Opened) string { return cmp.Or(g.Op, a.Op) }
 // newState returns the initial progress of a set, with every root pending.
 func (a *Apply) newState(set *planning.PlanSet, d digest.Digest) (run.State, error) {
 	return run.New(run.Config{
-		Commit: a.Commit, Base: a.Base, Env: a.Policy.Env.Name, Member: a.Member, Digest: d,
+		Commit: a.Commit, Base: a.Base, Env: a.Policy.Env.Name, Project: a.Project, Digest: d,
 		Waves: set.Selection.Waves, DependsOn: set.DependsOn, Units: set.Units, Positions: set.Positions, Links: a.strategy().links(a, set),
 	})
 }

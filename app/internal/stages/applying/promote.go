@@ -38,7 +38,7 @@ type PromoteInput struct {
 // components wait for an approval of that document. Nothing is rolled back.
 func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, error) {
 	var a *Apply
-	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+	err := st.WithLease(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
 		p := &promoter{runner: runner{Stage: st, in: in.ApplyInput, lease: held}, head: in.Head}
 		if err := p.do(ctx, p.findRelease, p.planRelease); err != nil {
 			return err
@@ -152,7 +152,7 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 	if err := p.session.CheckRunnable(names); err != nil {
 		return err
 	}
-	a.Release.gates = guards.ManualGates{Stage: p.Stage, Site: p.in.Site, Member: a.Member, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
+	a.Release.gates = guards.ManualGates{Stage: p.Stage, Site: p.in.Site, Project: a.Project, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
 	a.Release.components = p.session.Input().Project.Components
 	a.Release.Sources, err = p.session.ComponentSources(ctx, names)
 	if err != nil {
@@ -214,7 +214,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 
 // canCheck reports whether the approvals of merges can be checked. They cannot if that needs a forge, and there is none.
 func (p *promoter) canCheck(policy guards.Policy) bool {
-	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.Commit, p.in.Member), policy.Env.Gate).Signed()
+	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.Commit, p.in.Project), policy.Env.Gate).Signed()
 	return p.in.Site.Forge != nil || !needsForge
 }
 
@@ -226,7 +226,7 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 		upstream[name] = a.Upstream[name]
 	}
 	a.Release.gates.Authors, err = recording.Deployment{
-		Site: p.in.Site, Member: a.Member, Policy: p.ofMerges, Commit: a.Commit, Base: a.Base, Upstream: upstream, Release: true,
+		Site: p.in.Site, Project: a.Project, Policy: p.ofMerges, Commit: a.Commit, Base: a.Base, Upstream: upstream, Release: true,
 		Warn: func(text string) { a.Warnings = lists.Union(a.Warnings, []string{text}) },
 	}.Authors(ctx)
 	return err
@@ -236,7 +236,7 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 // approvals.
 func (p *promoter) traceRelease(ctx context.Context) error {
 	in := p.in
-	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Member: in.Member, Commit: p.apply.Commit, Base: p.apply.Base})
+	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Project: in.Project, Commit: p.apply.Commit, Base: p.apply.Base})
 	snap, snapErr := in.Site.Ledger.Snapshot(ctx)
 	if err := errors.Join(targetErr, snapErr); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 func writeReport(a *Apply) {
 	r := &a.Report
 	r.Env = a.Policy.Env.Name
-	r.Member = a.Member
+	r.Project = a.Project
 	r.Head = a.Commit
 	r.Base = a.Base
 	r.Op = a.Op

@@ -88,7 +88,7 @@ func partThatFinished(a *Apply, snap *ledger.Snapshot, components []string) (*re
 // approvers of the whole apply.
 func rowOfPart(a *Apply, wave int, components []string, part record.Apply) report.Wave {
 	row := report.Wave{
-		Wave: wave, Op: project.OpGreen(part.Commit, a.Member), Gate: a.Policy.Env.Gate, Components: components,
+		Wave: wave, Op: project.OpGreen(part.Commit, a.Project), Gate: a.Policy.Env.Gate, Components: components,
 		Digest: part.Digest, Status: report.WaveApplied, Via: report.ViaMerges, ApprovedBy: part.ApprovedBy,
 	}
 	if wave > 1 {

@@ -22,7 +22,7 @@ import (
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	in.overlap.Lease = cmp.Or(in.overlap.Lease, new(stage.SharedLease))
 	rn := &runner{Stage: st, in: in}
-	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
 		rn.lease = held
 		if err := rn.do(ctx, rn.updateLedger, rn.findTarget, rn.plan, rn.readHistory, rn.readNewer, rn.decide); err != nil {
 			return rn.discard(err)
@@ -113,9 +113,9 @@ func (rn *runner) findTarget(ctx context.Context) error {
 		return err
 	}
 	rn.target = t
-	op := project.OpGreen(t.Commit, in.Member)
+	op := project.OpGreen(t.Commit, in.Project)
 	if in.repair != nil {
-		op = project.OpRepair(in.repair.Number, in.Member)
+		op = project.OpRepair(in.repair.Number, in.Project)
 	}
 	a, err := rn.newAttempt(op)
 	if err != nil {
@@ -142,7 +142,7 @@ func (rn *runner) newAttempt(op string) (*Apply, error) {
 	t := &rn.target
 	a := &Apply{
 		Version: Version, Commit: t.Commit, Base: t.base, Approval: report.Approval{Status: report.Pending},
-		Branch: rn.in.Branch, Member: rn.in.Member, Dir: rn.in.Dir, OnlyWave: rn.in.Wave,
+		Branch: rn.in.Branch, Project: rn.in.Project, Dir: rn.in.Dir, OnlyWave: rn.in.Wave,
 		Policy: t.Policy, Prefix: t.Prefix, Follows: t.follows(), Correction: t.correction,
 		Op: op, Token: rn.NewID(), Round: 1,
 	}

@@ -23,14 +23,14 @@ type Apply struct {
 	Version int `json:"version"`
 
 	// These fields identify the apply.
-	Branch string        `json:"branch"`
-	Policy guards.Policy `json:"policy"`
-	Member string        `json:"member,omitempty"` // workspace project, "" for the top-level one
-	Prefix string        `json:"prefix"`           // the project's directory on the ledger
-	Op     string        `json:"op"`               // the name under which the ledger records its gates
-	Commit string        `json:"commit"`
-	Base   string        `json:"base"`  // the commit that it is compared with
-	Token  string        `json:"token"` // unique to this attempt
+	Branch  string        `json:"branch"`
+	Policy  guards.Policy `json:"policy"`
+	Project string        `json:"member,omitempty"` // "" for the top-level project
+	Prefix  string        `json:"prefix"`           // the project's directory on the ledger
+	Op      string        `json:"op"`               // the name under which the ledger records its gates
+	Commit  string        `json:"commit"`
+	Base    string        `json:"base"`  // the commit that it is compared with
+	Token   string        `json:"token"` // unique to this attempt
 	// Follows is the token of the previous attempt. Any other token on the ledger belongs to a newer run.
 	Follows   string `json:"follows,omitempty"`
 	Dir       string `json:"dir"` // holds the saved plans

@@ -28,7 +28,7 @@ type Target struct {
 	line         []git.Commit // the branch's mainline, newest first
 	Policy       guards.Policy
 	Prefix       string
-	member       string
+	projectName  string
 	Refusal      string // why it is not green
 	Done         bool   // it is the commit last applied
 	// absent is set, together with an error, if there is just no commit to apply yet.
@@ -62,7 +62,7 @@ func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Att
 
 // mainline returns the reader of the environment's first-parent history. snap may be nil.
 func (in ApplyInput) mainline(snap *ledger.Snapshot) repository.Mainline {
-	return repository.MainlineOf(in.Site, snap, in.Env, in.Member)
+	return repository.MainlineOf(in.Site, snap, in.Env, in.Project)
 }
 
 // GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
@@ -106,8 +106,8 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 
 // measure finds the commit that a green commit is compared with, and the policy for its approvals.
 func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration) error {
-	t.Prefix = project.LedgerPrefix(in.Member)
-	t.member = in.Member
+	t.Prefix = project.LedgerPrefix(in.Project)
+	t.projectName = in.Project
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return err
@@ -207,8 +207,8 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 // holdRules adds the earlier approval rules to the policy if nobody has approved their change, so that a merge cannot
 // loosen its own rules.
 func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
-	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
-	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
+	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Project)
+	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Project), in.Env, tip.Commit)
 	base, baseErr := in.Site.Declaration(ctx, t.base)
 	if repository.ForUser(baseErr) != nil { // an invalid one has no rules
 		baseErr = nil
@@ -248,7 +248,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 		return guards.Policy{}, err
 	}
 	t := Target{base: a.Base}
-	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
+	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Project: a.Project}
 	t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env)
 	if err == nil {
 		err = t.bind(in, st.DefaultEnv, d)
@@ -287,7 +287,7 @@ func MergesOf(snap *ledger.Snapshot, t Target) ([]record.Merge, error) {
 // ScopeOf returns the environment, merges and review rule by which a target's approvals are judged, without planning
 // it.
 func ScopeOf(snap *ledger.Snapshot, t Target) (applygates.Scope, error) {
-	s := applygates.Scope{Member: t.member, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
+	s := applygates.Scope{Project: t.projectName, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
 	s.Range = rootstate.Range{Commits: Range(t), Ahead: t.ahead, Upstream: map[string][]string{}}
 	for name, stop := range t.records.Holds.Stopped {
 		s.Upstream[name] = stop.Upstream

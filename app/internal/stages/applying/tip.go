@@ -62,7 +62,7 @@ func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit 
 		return s, "", nil
 	}
 	rulesAt := func(commit string) project.RuleSet {
-		rules, readErr := repository.ReadRules(ctx, k.site, snap, project.Env{Name: k.apply.Policy.Env.Name, DeclaredAt: commit}, k.apply.Member)
+		rules, readErr := repository.ReadRules(ctx, k.site, snap, project.Env{Name: k.apply.Policy.Env.Name, DeclaredAt: commit}, k.apply.Project)
 		err = cmp.Or(err, readErr)
 		return rules.Rulebook[0]
 	}

@@ -21,7 +21,7 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 		return nil
 	}
 	links := recording.DiffLinks{Site: rn.in.Site}
-	revs := planning.NewRevisions(rn.Stage, rn.in.Site, a.Policy.Env, a.Member, a.Set.Shown())
+	revs := planning.NewRevisions(rn.Stage, rn.in.Site, a.Policy.Env, a.Project, a.Set.Shown())
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue

@@ -33,7 +33,7 @@ type HandApproval struct {
 	Site *repository.Site
 	// Declaration is read from the base branch, never from the change.
 	Declaration *project.Declaration
-	Member      string // the workspace project that the op belongs to
+	Project     string // the workspace project that the op belongs to
 	// Approval's digest and environment default to those of the gate's pending record. Without such a record, the
 	// environment is the only one that declares the gate.
 	Approval gate.Approval
@@ -74,10 +74,10 @@ type HandApproved struct {
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	var doc *changeset.Document
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	seen := -1
 	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
-	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*preparedApproval, error) {
+	written, err := write(ctx, st, in.Site, in.Project, fetched, func(snap *ledger.Snapshot) (*preparedApproval, error) {
 		out = HandApproved{}
 		var err error
 		in.Approval, err = in.afterMerge(ctx, snap)
@@ -135,12 +135,12 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		return &preparedApproval{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
 			out.Line, err = in.sign(ctx, line, rule)
 			if in.Sign != nil {
-				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, guards.VerifySignature(out.Line, in.Member)).Message
+				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, guards.VerifySignature(out.Line, in.Project)).Message
 			}
 			out.Quorum = rule.MinApprovals
 			if out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
 				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
-					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return guards.VerifySignature(r, in.Member) },
+					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return guards.VerifySignature(r, in.Project) },
 				})
 				out.Approvers = len(v.Counted) + len(v.Partial)
 			}
@@ -208,7 +208,7 @@ func (in HandApproval) offeredEnv(snap *ledger.Snapshot) (string, error) {
 	if a.Env != "" || a.Digest.IsZero() || !project.IsHotfixGate(a.Gate) {
 		return a.Env, nil
 	}
-	plans, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	plans, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Project), a.Digest)
 	var envs []string
 	for _, p := range plans {
 		if p.Op == a.Op && p.Gate == a.Gate {
@@ -262,7 +262,7 @@ func checkApprover(ctx context.Context, st *stage.Stage, in HandApproval, a gate
 		if needsForge && in.Site.Forge == nil {
 			return nil
 		}
-		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Member, a, needs)
+		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Project, a, needs)
 		if err != nil {
 			return err
 		}
@@ -289,7 +289,7 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 	if err != nil {
 		return pending, err
 	}
-	q := recording.PullQuestion{Site: site, Policy: plan.Policy, Member: plan.Member}
+	q := recording.PullQuestion{Site: site, Policy: plan.Policy, Project: plan.Project}
 	if plan.Set != nil { // unreviewed merges are listed even without a forge or a pull request
 		q.Plan = recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}
 		pending.Unreviewed, err = recording.Unreviewed(ctx, snap, q)

@@ -16,6 +16,6 @@ func (in HandApproval) deploymentRule(ctx context.Context, a gate.Approval) (*ga
 	if err != nil || !in.policy(a).ReviewRules {
 		return nil, err
 	}
-	authors, err := guards.WaitingAuthors(snap, project.LedgerPrefix(in.Member), gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	authors, err := guards.WaitingAuthors(snap, project.LedgerPrefix(in.Project), gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
 	return applygates.AuthorsRule(authors), err
 }

@@ -12,12 +12,12 @@ import (
 // refuseOtherPlan returns a refusal if a plan waits at the approval's gate of one of the commits, which are newest
 // first. It stops at an applied commit, because older gates no longer matter.
 func (in HandApproval) refuseOtherPlan(snap *ledger.Snapshot, env string, commits []git.Commit) error {
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	for _, c := range commits {
 		if applied, err := repository.ReadApply(snap, prefix, env, c.SHA); err != nil || applied != nil {
 			return err
 		}
-		op := project.OpGreen(c.SHA, in.Member)
+		op := project.OpGreen(c.SHA, in.Project)
 		lines, err := guards.GateLines(snap, prefix, op)
 		if err != nil {
 			return err

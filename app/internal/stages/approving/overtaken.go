@@ -28,7 +28,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	if err != nil || len(since) == 0 {
 		return "", err
 	}
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	env, err := repository.ReadEnv(snap, prefix, a.Env)
 	if err != nil {
 		return "", err
@@ -38,7 +38,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	newest := a
 	done := false
 	for _, c := range slices.Backward(since) {
-		op := project.OpGreen(c.SHA, in.Member)
+		op := project.OpGreen(c.SHA, in.Project)
 		lines, err := guards.GateLines(snap, prefix, op)
 		if err != nil {
 			return "", err
@@ -89,6 +89,6 @@ func (in HandApproval) commitsSinceGreen(ctx context.Context, snap *ledger.Snaps
 	if err != nil {
 		return nil, err
 	}
-	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Member).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
-	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })], err
+	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Project).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
+	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Project) == a.Op })], err
 }

@@ -36,7 +36,7 @@ type manualPlan struct {
 // plan finds the plan that an approval is for: in the approver's report, or else among those stored for the gate.
 func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPlan, err error) {
 	p.approval = a
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	origin := planning.OriginOf(in.Shown)
 	waiting, err := guards.WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
 	if err != nil {
@@ -76,14 +76,14 @@ func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, e
 	if !ok {
 		return err
 	}
-	line, err := guards.CurrentLine(snap, project.LedgerPrefix(in.Member), a.Op, a.Env)
+	line, err := guards.CurrentLine(snap, project.LedgerPrefix(in.Project), a.Op, a.Env)
 	switch {
 	case err != nil:
 		return err
 	case line.Digest.IsZero():
 		return repository.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
 	}
-	return repository.Refusef("%s. %s", refusal.Message, guards.OfferText(snap, project.LedgerPrefix(in.Member), a.Env, line))
+	return repository.Refusef("%s. %s", refusal.Message, guards.OfferText(snap, project.LedgerPrefix(in.Project), a.Env, line))
 }
 
 // bind ties an approval to its plan, and refuses it if no such plan is known. For a pull request, the planned commits
@@ -121,7 +121,7 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	site := in.Site
 	incomplete := a.Base == "" || a.Sources == ""
 	if incomplete && site.Forge != nil {
-		shown, err := shownInNote(ctx, site, number, a.Env, in.Member)
+		shown, err := shownInNote(ctx, site, number, a.Env, in.Project)
 		if err == nil && len(shown) > 0 {
 			a, err = fromNote(a, shown[len(shown)-1])
 		}
@@ -210,7 +210,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	if !ofPull || a.Agent || a.Digest.IsZero() {
 		return a, nil
 	}
-	waiting, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	waiting, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Project), a.Digest)
 	if err != nil {
 		return a, err
 	}
@@ -233,7 +233,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	var ops, sources []string
 	for _, c := range since {
 		for _, w := range waiting {
-			if w.Env == env && w.Op == project.OpGreen(c.SHA, in.Member) {
+			if w.Env == env && w.Op == project.OpGreen(c.SHA, in.Project) {
 				ops = lists.Union(ops, []string{w.Op})
 				sources = lists.Union(sources, []string{w.Sources})
 			}
@@ -244,7 +244,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 		if err := in.refuseOtherPlan(snap, env, since); err != nil {
 			return a, err
 		}
-		return a, repository.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
+		return a, repository.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Project))
 	case len(ops) > 1 && len(sources) > 1:
 		return a, repository.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
 	}
@@ -286,12 +286,12 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 	if change.MergeCommit != "" { // a fast-forward can be to a commit of any age
 		oldest = time.Time{}
 	}
-	line, err := repository.MainlineOf(in.Site, snap, env, in.Member).Recent(ctx, tip, oldest)
+	line, err := repository.MainlineOf(in.Site, snap, env, in.Project).Recent(ctx, tip, oldest)
 	for i, c := range line {
 		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
 			continue
 		}
-		m, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), env, c.SHA)
+		m, err := repository.ReadMerge(snap, project.LedgerPrefix(in.Project), env, c.SHA)
 		recordedForPull := m != nil && m.PR != nil && *m.PR == number
 		if err != nil || c.SHA == change.MergeCommit || recordedForPull {
 			return line[:i+1], err

@@ -22,7 +22,7 @@ func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration
 	if err != nil {
 		return nil, err
 	}
-	greens, err := HandApproval{Site: s, Declaration: d, Member: projectName}.greenOpsOf(ctx, snap, act)
+	greens, err := HandApproval{Site: s, Declaration: d, Project: projectName}.greenOpsOf(ctx, snap, act)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration
 // greenOpsOf returns the ops of the commits from a pull request's merge up to the one that applied it.
 func (in HandApproval) greenOpsOf(ctx context.Context, snap *ledger.Snapshot, act gate.Act) ([]string, error) {
 	number, _, ofPull := project.PullOf(act.Op)
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	envs, err := snap.List(prefix + "_merges")
 	if err != nil || !ofPull {
 		return nil, err
@@ -66,7 +66,7 @@ func (in HandApproval) greenOpsOf(ctx context.Context, snap *ledger.Snapshot, ac
 			return nil, err
 		}
 		for _, c := range slices.Backward(since) {
-			ops = lists.Union(ops, []string{project.OpGreen(c.SHA, in.Member)})
+			ops = lists.Union(ops, []string{project.OpGreen(c.SHA, in.Project)})
 			if applied, _ := repository.ReadApply(snap, prefix, env, c.SHA); applied != nil {
 				break
 			}

@@ -49,7 +49,7 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 	if r == nil {
 		return nil, err
 	}
-	return recording.RepairRule(ctx, in.Site, snap, in.Member, *r)
+	return recording.RepairRule(ctx, in.Site, snap, in.Project, *r)
 }
 
 // pullRule returns the review rule of a pull request, which must be open.
@@ -62,7 +62,7 @@ func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.P
 	case err != nil:
 		return nil, err
 	case change.State == engine.Merged:
-		return nil, repository.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
+		return nil, repository.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Project))
 	case change.State != engine.Open:
 		return nil, repository.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
 	case !p.ReviewRules:
@@ -79,7 +79,7 @@ func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.P
 	if err != nil {
 		return nil, err
 	}
-	q := recording.PullQuestion{Site: site, Policy: p, Member: in.Member, Number: number}
+	q := recording.PullQuestion{Site: site, Policy: p, Project: in.Project, Number: number}
 	if in.Document != nil && guards.BindsDocument(in.Document, in.Approval.Digest) {
 		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
 	}
@@ -99,11 +99,11 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if err := in.Site.FetchBranch(ctx, branch); err != nil {
 		return nil, err
 	}
-	line, err := repository.MainlineOf(in.Site, nil, env.Name, in.Member).Of(ctx, branch)
+	line, err := repository.MainlineOf(in.Site, nil, env.Name, in.Project).Of(ctx, branch)
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })
+	at := slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Project) == a.Op })
 	if at < 0 {
 		return nil, repository.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
 	}
@@ -111,7 +111,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if err != nil {
 		return nil, err
 	}
-	records, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Member), env.Name)
+	records, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Project), env.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
 		target = records.Attempted()
 	}
-	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Member: in.Member, Commit: target})
+	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Project: in.Project, Commit: target})
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func (in HandApproval) policy(a gate.Approval) guards.Policy {
 // policyInForce tightens the policy with the earlier settings that still hold. It ignores a failure to read them,
 // because the gate checks them again.
 func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *guards.Policy {
-	p, _ := guards.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
+	p, _ := guards.InForce(ctx, in.Site, snap, in.policy(a), in.Project)
 	return &p
 }
 
@@ -53,7 +53,7 @@ func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) er
 func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.ApprovalRule) (gate.Record, error) {
 	key := ""
 	if in.Sign != nil {
-		payload, err := r.Payload(in.Member)
+		payload, err := r.Payload(in.Project)
 		if err != nil {
 			return r, &repository.Refusal{Message: err.Error()}
 		}
@@ -61,7 +61,7 @@ func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.App
 		if err != nil {
 			return r, &repository.Refusal{Message: err.Error()}
 		}
-		if key = guards.VerifySignature(r.WithSignature("", signature), in.Member); key == "" {
+		if key = guards.VerifySignature(r.WithSignature("", signature), in.Project); key == "" {
 			return r, repository.Refusef("not recorded: the signing program returned a signature that does not verify")
 		}
 		r = r.WithSignature(key, signature)

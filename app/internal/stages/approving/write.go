@@ -77,7 +77,7 @@ var ErrNoReason = repository.Refusef("not recorded: a hotfix needs a reason; end
 type ForgeApproval struct {
 	gate.Approval
 
-	Member string
+	Project string
 	// Document is nil if a job made the plan. ShownSources is the hash that the approver was shown.
 	Document     *changeset.Document
 	Shown        guards.Shown
@@ -93,7 +93,7 @@ func (in ForgeApproval) checkRevocations(snap *ledger.Snapshot, lines []gate.Rec
 		return &RevokedError{*revoked}
 	}
 	for _, op := range in.Scope.Related(0).Ops {
-		related, err := guards.GateLines(snap, project.LedgerPrefix(in.Member), op)
+		related, err := guards.GateLines(snap, project.LedgerPrefix(in.Project), op)
 		if err != nil {
 			return err
 		}
@@ -114,8 +114,8 @@ func (e *RevokedError) Error() string { return e.Op + " " + e.Gate + " was revok
 // FromForge writes an approval, unless its comment is already on the ledger. It returns a
 // *repository.Refusal if the digest alone does not identify the plan.
 func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, in ForgeApproval) error {
-	prefix := project.LedgerPrefix(in.Member)
-	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*preparedApproval, error) {
+	prefix := project.LedgerPrefix(in.Project)
+	return repository.Pushed(write(ctx, st, client, in.Project, false, func(snap *ledger.Snapshot) (*preparedApproval, error) {
 		lines, err := guards.GateLines(snap, prefix, in.Op)
 		isThisAct := func(l gate.Record) bool {
 			sameComment := l.IsResolution() && l.Origin == in.Origin && l.URL == in.URL

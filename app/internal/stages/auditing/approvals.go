@@ -63,7 +63,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	}
 	f.Lines = t.untilApply(approvals, file.revocations)
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
-	f.SignedWith = func(r gate.Record) string { return guards.VerifySignature(r, t.member) }
+	f.SignedWith = func(r gate.Record) string { return guards.VerifySignature(r, t.projectName) }
 	if len(q.Rule.Central) > 0 {
 		f.Confirmed = func(r gate.Record) bool { return r.Origin == gate.OriginForge } // only the server can verify its seal
 	}
@@ -88,7 +88,7 @@ func (t *tracer) untilApply(approvals, revocations []gate.Record) []gate.Record 
 // relatedLines returns the approvals and other gate records of the applied commits and their pull requests.
 func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 	for _, commit := range t.applied() {
-		ops := []string{project.OpGreen(commit, t.member)}
+		ops := []string{project.OpGreen(commit, t.projectName)}
 		if m, _ := repository.ReadMerge(t.snap, t.prefix, t.name, commit); m != nil && m.PR != nil { // readMerges reports an error
 			ops = append(ops, m.Op)
 		}
@@ -138,7 +138,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 		if member := r.Need.Member; isPart(t.record) && member != "" && member != project.RulesMember && !slices.Contains(t.members, member) {
 			continue // the apply of that member lists it
 		}
-		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: guards.VerifySignature(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
+		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: guards.VerifySignature(r.Record, t.projectName), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
 		if project.IsHotfixGate(r.Gate) {
 			a.Hotfix = r.Note
 		}

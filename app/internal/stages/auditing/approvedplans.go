@@ -254,7 +254,7 @@ func (t *tracer) gateOps() (ops []opAt, _ error) {
 			commits = []string{t.record.Commit}
 		}
 		for _, commit := range commits {
-			ops = append(ops, opAt{project.OpGreen(commit, t.member), commit})
+			ops = append(ops, opAt{project.OpGreen(commit, t.projectName), commit})
 		}
 		return ops, nil
 	}

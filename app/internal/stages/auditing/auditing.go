@@ -42,7 +42,7 @@ type Report struct {
 // Apply is one applied commit.
 type Apply struct {
 	Env       string     `json:"env"`
-	Member    string     `json:"member,omitempty"`
+	Project   string     `json:"member,omitempty"`
 	Commit    string     `json:"commit"`
 	Base      string     `json:"base"`
 	Timestamp string     `json:"timestamp"`
@@ -82,7 +82,7 @@ type Approval struct {
 // Gap is something that the audit could not account for.
 type Gap struct {
 	Env     string `json:"env"`
-	Member  string `json:"member,omitempty"`
+	Project string `json:"member,omitempty"`
 	Commit  string `json:"commit"`
 	Code    string `json:"code"`
 	Message string `json:"message"`
@@ -141,11 +141,11 @@ func eachEnvironment(ctx context.Context, site *repository.Site, current *projec
 }
 
 func (a *auditor) eachProject(visit func(*environment) error) error {
-	members, err := a.snap.List("_members")
+	projectNames, err := a.snap.List("_members")
 	if err != nil {
 		return err
 	}
-	for _, dir := range append([]string{""}, members...) {
+	for _, dir := range append([]string{""}, projectNames...) {
 		if err := a.project(strings.TrimSuffix(dir, "/"), visit); err != nil {
 			return err
 		}
@@ -153,8 +153,8 @@ func (a *auditor) eachProject(visit func(*environment) error) error {
 	return nil
 }
 
-func (a *auditor) environment(name, member string) *environment {
-	return &environment{auditor: a, name: name, member: member, prefix: project.LedgerPrefix(member), gates: map[string]gateFile{}, ahead: map[string]string{}}
+func (a *auditor) environment(name, projectName string) *environment {
+	return &environment{auditor: a, name: name, projectName: projectName, prefix: project.LedgerPrefix(projectName), gates: map[string]gateFile{}, ahead: map[string]string{}}
 }
 
 // checkDeletions reports the files that were removed from the ledger, which chant never does. A removed
@@ -169,8 +169,8 @@ func (a *auditor) checkDeletions(ctx context.Context) error {
 	return err
 }
 
-func (a *auditor) project(member string, visit func(*environment) error) error {
-	prefix := project.LedgerPrefix(member)
+func (a *auditor) project(projectName string, visit func(*environment) error) error {
+	prefix := project.LedgerPrefix(projectName)
 	dirs, dirsErr := a.snap.List(prefix + "_applies")
 	files, filesErr := a.snap.List(prefix + "_green-applies")
 	parts, partsErr := a.snap.List(prefix + "_partial-applies")
@@ -194,7 +194,7 @@ func (a *auditor) project(member string, visit func(*environment) error) error {
 		if name, err := url.PathUnescape(env); err == nil {
 			env = name
 		}
-		if err := visit(a.environment(env, member)); err != nil {
+		if err := visit(a.environment(env, projectName)); err != nil {
 			return fmt.Errorf("auditing %s: %w", env, err)
 		}
 	}
@@ -205,9 +205,9 @@ func (a *auditor) project(member string, visit func(*environment) error) error {
 type environment struct {
 	*auditor
 
-	name, member, prefix string
-	line                 []git.Commit   // of its branch, newest first
-	index                map[string]int // into line
+	name, projectName, prefix string
+	line                      []git.Commit   // of its branch, newest first
+	index                     map[string]int // into line
 	// ahead has the members that a partial apply has brought past the last complete one.
 	ahead map[string]string
 	gates map[string]gateFile
@@ -222,7 +222,7 @@ type environment struct {
 }
 
 func (e *environment) gap(commit, code, message string) {
-	e.report.Gaps = append(e.report.Gaps, Gap{Env: e.name, Member: e.member, Commit: commit, Code: code, Message: message})
+	e.report.Gaps = append(e.report.Gaps, Gap{Env: e.name, Project: e.projectName, Commit: commit, Code: code, Message: message})
 }
 
 func (e *environment) audit(ctx context.Context) error {
@@ -379,7 +379,7 @@ func (e *environment) readBranch(ctx context.Context) (string, error) {
 		}
 	}
 	for _, branch := range branches {
-		line, err := repository.MainlineOf(e.site, e.snap, e.name, project.MemberOfPrefix(e.prefix)).Of(ctx, branch)
+		line, err := repository.MainlineOf(e.site, e.snap, e.name, project.ProjectOfPrefix(e.prefix)).Of(ctx, branch)
 		if errors.Is(err, git.ErrUnknownRevision) {
 			continue
 		}

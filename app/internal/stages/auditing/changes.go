@@ -13,13 +13,12 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Filter selects changes. An empty field selects all, except Member, where "" is the workspace project in the top
-// directory.
+// Filter selects changes. An empty field selects all, except Project, where "" is the one in the top directory.
 type Filter struct {
-	Env, Member, Root string
+	Env, Project, Root string
 	// Address also selects the instances of a resource, and the contents of a module.
-	Address     string
-	EveryMember bool
+	Address      string
+	EveryProject bool
 }
 
 // History has the changes that applies made, newest first, and says what it may lack.
@@ -33,7 +32,7 @@ type Change struct {
 	record.ResourceChange
 
 	Env       string `json:"env"`
-	Member    string `json:"member,omitempty"`
+	Project   string `json:"member,omitempty"`
 	Root      string `json:"root"`
 	Commit    string `json:"commit"`
 	Timestamp string `json:"timestamp"`
@@ -46,7 +45,7 @@ type Change struct {
 func Changes(ctx context.Context, site *repository.Site, current *project.Declaration, f Filter) (History, error) {
 	h := History{Changes: []Change{}}
 	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
-		if cmp.Or(f.Env, e.name) != e.name || !f.EveryMember && f.Member != e.member {
+		if cmp.Or(f.Env, e.name) != e.name || !f.EveryProject && f.Project != e.projectName {
 			return nil
 		}
 		runs, err := e.readAllChanges(ctx)
@@ -54,7 +53,7 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 			return err
 		}
 		names, err := e.readNames(f.Root)
-		h.Changes = append(h.Changes, f.selectFrom(e.member, names, runs)...)
+		h.Changes = append(h.Changes, f.selectFrom(e.projectName, names, runs)...)
 		return err
 	})
 	if errors.Is(err, errNoLedger) {
@@ -69,7 +68,7 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 
 func (a *auditor) warnings() (all []string) {
 	for _, g := range a.report.Gaps {
-		all = append(all, strings.TrimPrefix(g.Member+"/"+g.Env, "/")+": "+g.Message)
+		all = append(all, strings.TrimPrefix(g.Project+"/"+g.Env, "/")+": "+g.Message)
 	}
 	return all
 }
@@ -133,13 +132,13 @@ func (e *environment) readMerges() (merges []record.Merge, _ error) {
 }
 
 // selectFrom returns the changes of an environment's runs, newest first. It follows each rename to the root's former name.
-func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Changes) []Change {
+func (f Filter) selectFrom(projectName string, names lineage.Names, runs []record.Changes) []Change {
 	settle(runs)
 	var all []Change
 	for _, run := range runs {
 		for _, root := range run.Roots {
 			if f.Root == "" || names.In(run, f.Root) == root.Root {
-				all = append(all, startedChanges(member, root.Root, run, root.Resources)...)
+				all = append(all, startedChanges(projectName, root.Root, run, root.Resources)...)
 			}
 		}
 	}

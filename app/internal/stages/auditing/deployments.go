@@ -19,7 +19,7 @@ import (
 // Deployment is a fan-out, a component run or an Op that started a step.
 type Deployment struct {
 	Env       string         `json:"env"`
-	Member    string         `json:"member,omitempty"`
+	Project   string         `json:"member,omitempty"`
 	Commit    string         `json:"commit"`
 	Timestamp string         `json:"timestamp"`
 	Command   string         `json:"command"`
@@ -42,7 +42,7 @@ func (r *Report) RequireGates() {
 	for _, d := range r.Deployments {
 		if len(d.Ungated) > 0 {
 			message := d.Command + " deployed " + strings.Join(d.Ungated, ", ") + " without a gate"
-			r.Gaps = append(r.Gaps, Gap{Env: d.Env, Member: d.Member, Commit: d.Commit, Code: codeUngated, Message: message})
+			r.Gaps = append(r.Gaps, Gap{Env: d.Env, Project: d.Project, Commit: d.Commit, Code: codeUngated, Message: message})
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (e *environment) checkDeployments(ctx context.Context) error {
 		if err := t.checkDeployedGates(ctx, d); err != nil {
 			return err
 		}
-		row := Deployment{Env: e.name, Member: e.member, Commit: d.Commit, Timestamp: d.Timestamp, Command: d.Command, Approvals: t.approvals, Waivers: t.waivers}
+		row := Deployment{Env: e.name, Project: e.projectName, Commit: d.Commit, Timestamp: d.Timestamp, Command: d.Command, Approvals: t.approvals, Waivers: t.waivers}
 		row.Changed = changelog.RootsOf(d.Changes().Roots)
 		for _, s := range d.Steps {
 			row.Roots = append(row.Roots, DeployedRoot{Root: s.Root, Outcome: s.Outcome})
@@ -99,7 +99,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 		return err
 	}
 	t.trustRedactions(t.policy.Identity)
-	t.rules, _, err = repository.OwnerRules(ctx, t.site.Approvers(t.policy.Env, nil), t.snap, t.member)
+	t.rules, _, err = repository.OwnerRules(ctx, t.site.Approvers(t.policy.Env, nil), t.snap, t.projectName)
 	if err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 
 // Freeze is a person's freeze or unfreeze of an environment.
 type Freeze struct {
-	Env    string `json:"env"`
-	Member string `json:"member,omitempty"`
+	Env     string `json:"env"`
+	Project string `json:"member,omitempty"`
 	record.FreezeAct
 }
 
@@ -39,7 +39,7 @@ func (e *environment) listFreezes(ctx context.Context) error {
 		for _, act := range holds.Acts {
 			act.KeepsRoots = false // a comment that is read late can change it
 			if key := fmt.Sprint(act); !seen[key] {
-				seen[key], e.report.Freezes = true, append(e.report.Freezes, Freeze{Env: e.name, Member: e.member, FreezeAct: act})
+				seen[key], e.report.Freezes = true, append(e.report.Freezes, Freeze{Env: e.name, Project: e.projectName, FreezeAct: act})
 			}
 		}
 	}

@@ -29,7 +29,7 @@ func (a *auditor) checkGreen(ctx context.Context) error {
 		listed, readErr := recording.WasPruned(a.snap, r.Commit)
 		if err = errors.Join(err, readErr); !listed {
 			a.report.Gaps = append(a.report.Gaps, Gap{
-				Env: r.Env, Member: r.Member, Commit: r.Commit, Code: codeNotGreen,
+				Env: r.Env, Project: r.Project, Commit: r.Commit, Code: codeNotGreen,
 				Message: "the commit has no green tag, and none was pruned; run git fetch --tags, or find out why it was applied",
 			})
 		}

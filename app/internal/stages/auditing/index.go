@@ -61,7 +61,7 @@ type catalog struct {
 // change. Older commits are closed: if one of their records changes, the index is built again.
 type envIndex struct {
 	Name     string   `json:"name"`
-	Member   string   `json:"member,omitempty"`
+	Project  string   `json:"member,omitempty"`
 	Warnings []string `json:"warnings,omitempty"`
 	// Renames are the merges that renamed a root.
 	Renames []string `json:"renames,omitempty"`

@@ -35,7 +35,7 @@ func (x *Index) rebuild(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		env := envIndex{Name: e.name, Member: e.member, Warnings: a.warnings(), Renames: renamesIn(log)}
+		env := envIndex{Name: e.name, Project: e.projectName, Warnings: a.warnings(), Renames: renamesIn(log)}
 		starts := startsIn(log)
 		err = x.fill(ctx, &env, log, inOrder(slices.Collect(maps.Keys(starts)), starts))
 		x.catalog.Envs = append(x.catalog.Envs, env)
@@ -120,18 +120,18 @@ func contentsByCommit(log changelog.Env) map[string]contents {
 		for _, root := range run.Roots {
 			// A new root can have the name that another one had before a rename.
 			if now := names.Now(run, root.Root); names.In(run, now) == root.Root {
-				add(run.Commit, contents{changes: startedChanges(log.Member, now, run, root.Resources)})
+				add(run.Commit, contents{changes: startedChanges(log.Project, now, run, root.Resources)})
 			}
 		}
 	}
 	return all
 }
 
-func startedChanges(member, root string, run record.Changes, planned []record.ResourceChange) (started []Change) {
+func startedChanges(projectName, root string, run record.Changes, planned []record.ResourceChange) (started []Change) {
 	for _, r := range planned {
 		if r.Outcome != record.OutcomeNotStarted {
 			r.Created = ""
-			started = append(started, Change{ResourceChange: r, Env: run.Env, Member: member, Root: root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause})
+			started = append(started, Change{ResourceChange: r, Env: run.Env, Project: projectName, Root: root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause})
 		}
 	}
 	return started

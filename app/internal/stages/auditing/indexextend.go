@@ -29,7 +29,7 @@ func (x *Index) extend(ctx context.Context) error {
 	}
 	var envs []envIndex
 	err = x.auditor().eachProject(func(e *environment) error {
-		env, found := x.env(e.name, e.member)
+		env, found := x.env(e.name, e.projectName)
 		if !found {
 			return errRebuild
 		}
@@ -60,8 +60,8 @@ func (x *Index) isRedaction(file string) bool {
 	return path.Dir(file) == ledger.RedactionsDir || x.catalog.Vouched[file]
 }
 
-func (x *Index) env(name, member string) (envIndex, bool) {
-	i := slices.IndexFunc(x.catalog.Envs, func(env envIndex) bool { return env.Name == name && env.Member == member })
+func (x *Index) env(name, projectName string) (envIndex, bool) {
+	i := slices.IndexFunc(x.catalog.Envs, func(env envIndex) bool { return env.Name == name && env.Project == projectName })
 	if i < 0 {
 		return envIndex{}, false
 	}

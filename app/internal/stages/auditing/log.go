@@ -71,13 +71,13 @@ func (e *environment) readLog(ctx context.Context) (changelog.Env, error) {
 	merges, mergesErr := e.readMerges()
 	applies, appliesErr := e.readAllApplies()
 	settle(runs)
-	env := changelog.Env{Name: e.name, Member: e.member, Runs: runs, Merges: merges, Applies: applies, Requesters: map[string]string{}}
+	env := changelog.Env{Name: e.name, Project: e.projectName, Runs: runs, Merges: merges, Applies: applies, Requesters: map[string]string{}}
 	repairs, err := repository.ReadRepairs(e.snap, e.prefix)
 	if err != nil {
 		e.gap("", codeUnreadable, err.Error())
 	}
 	for i, r := range repairs {
-		env.Requesters[project.OpRepair(i+1, e.member)] = r.By
+		env.Requesters[project.OpRepair(i+1, e.projectName)] = r.By
 	}
 	return env, errors.Join(runsErr, mergesErr, appliesErr)
 }

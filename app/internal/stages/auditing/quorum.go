@@ -43,10 +43,10 @@ func (t *tracer) vote(g record.Gate, merges []record.Merge) (_ *rootstate.Vote, 
 	plan := cover.Merge{Partial: true, Op: g.Op, Gate: g.Gate, Digest: g.Digest, Approvers: []string{g.Approver}}
 	facts := gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: true}}
 	var authors []string
-	if i := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); i >= 0 && applygates.KindOf(g.Gate, t.policy.Env.Gate).OutlivesCommit() {
+	if i := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.projectName) == g.Op }); i >= 0 && applygates.KindOf(g.Gate, t.policy.Env.Gate).OutlivesCommit() {
 		plan.AtGate = true
 		plan.Commit = t.applied()[i]
-	} else if i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.PR != nil && project.OpPull(*m.PR, t.member) == g.Op }); i >= 0 {
+	} else if i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.PR != nil && project.OpPull(*m.PR, t.projectName) == g.Op }); i >= 0 {
 		plan.Commit = merges[i].Commit
 		facts.MergedAt = merges[i].Timestamp
 		authors = merges[i].Authors
@@ -71,7 +71,7 @@ func (t *tracer) vote(g record.Gate, merges []record.Merge) (_ *rootstate.Vote, 
 	plan.Side, err = guards.SideUnder(q.Rule, t.snap, t.prefix, approval)
 	vote := &rootstate.Vote{Merge: plan, Approval: approval}
 	if q.Rule.Signed() {
-		vote.Key = guards.VerifySignature(approval, t.member)
+		vote.Key = guards.VerifySignature(approval, t.projectName)
 	}
 	return vote, v, err
 }
@@ -80,7 +80,7 @@ func (t *tracer) vote(g record.Gate, merges []record.Merge) (_ *rootstate.Vote, 
 func (t *tracer) allVotes(merges []record.Merge) (votes rootstate.Votes, _ error) {
 	var ops []string
 	for _, commit := range t.applied() {
-		ops = append(ops, project.OpGreen(commit, t.member))
+		ops = append(ops, project.OpGreen(commit, t.projectName))
 	}
 	for _, m := range merges {
 		if m.PR != nil {
@@ -114,7 +114,7 @@ func gateOf(line gate.Record) record.Gate {
 
 // quorumOf returns a Quorum with the votes, and without the review rules of roots.
 func (t *tracer) quorumOf(votes rootstate.Votes) rootstate.Quorum {
-	rule := t.policy.Rule(project.OpGreen(t.record.Commit, t.member), t.policy.Env.Gate)
+	rule := t.policy.Rule(project.OpGreen(t.record.Commit, t.projectName), t.policy.Env.Gate)
 	return rootstate.Quorum{Votes: votes, Needed: max(1, rule.MinApprovals), ReviewRules: t.policy.ReviewRules, Rules: map[string]*gate.ReviewRule{}}
 }
 

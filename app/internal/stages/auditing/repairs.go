@@ -15,7 +15,7 @@ import (
 type Repair struct {
 	record.Repair
 
-	Member    string          `json:"member,omitempty"`
+	Project   string          `json:"member,omitempty"`
 	Approvals []Approval      `json:"approvals"`
 	Changed   changelog.Roots `json:"changed,omitzero"`
 }
@@ -32,7 +32,7 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 		}
 		t := &tracer{environment: e, approvals: []Approval{}}
 		for _, g := range r.Passed {
-			if err := t.checkRepairGate(ctx, project.OpRepair(i+1, e.member), r.By, g); err != nil {
+			if err := t.checkRepairGate(ctx, project.OpRepair(i+1, e.projectName), r.By, g); err != nil {
 				return err
 			}
 		}
@@ -41,7 +41,7 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 		if len(r.Passed) == 0 && (replaced || len(roots) > 0 || r.Replaced || r.Status == record.RepairRunning) {
 			e.gap("", string(gate.CodeNotApproved), fmt.Sprintf("repair %d started without an approval", r.Number))
 		}
-		e.report.Repairs = append(e.report.Repairs, Repair{Repair: r, Member: e.member, Approvals: t.approvals, Changed: roots})
+		e.report.Repairs = append(e.report.Repairs, Repair{Repair: r, Project: e.projectName, Approvals: t.approvals, Changed: roots})
 	}
 	return nil
 }

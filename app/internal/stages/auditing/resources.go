@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// RootQuery names a root in [Filter.Env] of [Filter.Member].
+// RootQuery names a root in [Filter.Env] of [Filter.Project].
 type RootQuery struct {
 	Filter
 
@@ -49,7 +49,7 @@ func (x *Index) Root(ctx context.Context, q RootQuery) (root Root, _ error) {
 }
 
 func (x *Index) readRoot(ctx context.Context, q RootQuery) (Root, error) {
-	env, found := x.env(q.Env, q.Member)
+	env, found := x.env(q.Env, q.Project)
 	if !found {
 		return Root{Warnings: x.warnings(nil)}, nil
 	}
@@ -71,7 +71,7 @@ func (x *Index) readRoot(ctx context.Context, q RootQuery) (Root, error) {
 		root.Changes = q.following(root.Newest)
 	}
 	q.Commits = slices.Concat(q.Commits, env.Recent, env.Renames, lastCommits(root.Newest, mostPlans))
-	err := x.auditor().environment(q.Env, q.Member).addPlans(ctx, &root, q)
+	err := x.auditor().environment(q.Env, q.Project).addPlans(ctx, &root, q)
 	return root, err
 }
 

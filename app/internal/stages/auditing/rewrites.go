@@ -10,7 +10,7 @@ import (
 // Rewrite is a break in an environment's history: its branch lost a deployed commit.
 type Rewrite struct {
 	Env       string `json:"env"`
-	Member    string `json:"member,omitempty"`
+	Project   string `json:"member,omitempty"`
 	Replaced  string `json:"replaced"`
 	Commit    string `json:"commit"`
 	Base      string `json:"base"`
@@ -39,7 +39,7 @@ func (e *environment) listRewrites() (rewrites, error) {
 			e.gap("", codeUnreadable, file+": "+err.Error())
 			continue
 		}
-		e.report.Rewrites = append(e.report.Rewrites, Rewrite{Env: e.name, Member: e.member, Replaced: r.Replaced, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp})
+		e.report.Rewrites = append(e.report.Rewrites, Rewrite{Env: e.name, Project: e.projectName, Replaced: r.Replaced, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp})
 	}
 	own := e.report.Rewrites[first:]
 	slices.SortFunc(own, func(a, b Rewrite) int { return strings.Compare(a.Timestamp, b.Timestamp) })

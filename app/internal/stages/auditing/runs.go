@@ -92,7 +92,7 @@ func (e *environment) logsRunsAt(timestamp string) bool {
 
 // takeRepaired returns what the runs of a repair changed.
 func (e *environment) takeRepaired(number int) (all changelog.Roots) {
-	op := project.OpRepair(number, e.member)
+	op := project.OpRepair(number, e.projectName)
 	for _, run := range e.runs {
 		all = append(all, run.take(func(root changelog.Root) bool { return root.Op == op })...)
 	}

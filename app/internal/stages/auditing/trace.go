@@ -57,7 +57,7 @@ func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer,
 		t.members, err = t.finished()
 	}
 	if err == nil {
-		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.member)
+		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.projectName)
 		t.rules = append(t.rules, central.Owners(r.Central)...)
 	}
 	return t, err
@@ -76,7 +76,7 @@ func (e *environment) trace(ctx context.Context, r record.Apply) error {
 	}
 	e.traced = append(e.traced, r)
 	e.report.Applies = append(e.report.Applies, Apply{
-		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
+		Env: e.name, Project: e.projectName, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
 		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers, Changed: roots, Central: r.Central,
 	})
 	return cmp.Or(err, rootsErr)
@@ -103,7 +103,7 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (guards.Poli
 	if err == nil && m != nil {
 		held = m.HeldRules
 	}
-	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.member, held)
+	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.projectName, held)
 	return guards.Under(guards.Beside(p, earlier...), r.Central), err
 }
 
@@ -154,7 +154,7 @@ func (t *tracer) checkApprovers(merges []record.Merge) error {
 
 // opensApply reports whether an approval is of the applied plan, at a gate of this commit or a release.
 func (t *tracer) opensApply(a Approval) bool {
-	return digest.Same(a.Digest, t.record.Digest) && (a.Op == project.OpGreen(t.record.Commit, t.member) || a.Op == applying.PromoteOp)
+	return digest.Same(a.Digest, t.record.Digest) && (a.Op == project.OpGreen(t.record.Commit, t.projectName) || a.Op == applying.PromoteOp)
 }
 
 // approvedAnywhere reports whether a user approved at any gate of the range. It includes an approval that a later one
@@ -165,7 +165,7 @@ func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, erro
 		ops = append(ops, a.Op)
 	}
 	for _, commit := range t.applied() {
-		ops = append(ops, project.OpGreen(commit, t.member))
+		ops = append(ops, project.OpGreen(commit, t.projectName))
 	}
 	for _, m := range merges {
 		if m.PR != nil {
@@ -216,13 +216,13 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 			}
 			continue
 		}
-		if at := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); at > 0 {
+		if at := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.projectName) == g.Op }); at > 0 {
 			if err := t.checkEarlierGate(g, t.applied()[at], merges); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		if project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.member) {
+		if project.OfChange(g.Op) && g.Op != project.OpGreen(t.record.Commit, t.projectName) {
 			t.fail(codeUncovered, "its record names "+g.Op+", which is not a gate of this commit")
 			continue
 		}
@@ -271,7 +271,7 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	covers := t.isRootsGate(g) || g.Op != project.OpGreen(t.record.Commit, t.member)
+	covers := t.isRootsGate(g) || g.Op != project.OpGreen(t.record.Commit, t.projectName)
 	return t.decide(q, gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: covers}}, rule)
 }
 
@@ -293,7 +293,7 @@ func (t *tracer) inferGates() ([]record.Gate, error) {
 		return nil, nil
 	}
 	var gates []record.Gate
-	green := project.OpGreen(t.record.Commit, t.member)
+	green := project.OpGreen(t.record.Commit, t.projectName)
 	ops := []string{green, applying.PromoteOp}
 	if t.record.Via == record.ViaRelease && t.record.Sources == "" {
 		files, err := t.snap.List(t.prefix + "_gates")
@@ -334,7 +334,7 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	switch {
 	case !v.Open:
 		t.problems[m.Op] = v.Reason
-	case m.Op != project.OpPull(*m.PR, t.member) || q.Rule.Signed() && v.Basis.Sources != facts.Sources:
+	case m.Op != project.OpPull(*m.PR, t.projectName) || q.Rule.Signed() && v.Basis.Sources != facts.Sources:
 		t.problems[m.Op] = gate.Reason{Code: gate.CodeOtherSources, Message: "the merge record does not match the approval"}
 	default:
 		t.count(q, v)
@@ -402,7 +402,7 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 			plan.Sources = plan.WithSources(m.Sources).Sources
 		}
 	}
-	if !t.policy.Rule(project.OpGreen(t.record.Commit, t.member), t.policy.Env.Gate).Signed() {
+	if !t.policy.Rule(project.OpGreen(t.record.Commit, t.projectName), t.policy.Env.Gate).Signed() {
 		plan.SameCode = rootstate.SameCode(merges, plan.Sources)
 	}
 	approved = slices.Concat(t.earlier, approved)

@@ -14,7 +14,7 @@ import (
 // interrupted, stopped at a gate, or is still running.
 type Unfinished struct {
 	Env       string `json:"env"`
-	Member    string `json:"member,omitempty"`
+	Project   string `json:"member,omitempty"`
 	Commit    string `json:"commit"`
 	Timestamp string `json:"timestamp"` // of the start
 	// Cause is empty for the apply of merges.
@@ -29,7 +29,7 @@ func (e *environment) checkUnfinished(ctx context.Context) error {
 		if len(run.left) == 0 {
 			continue
 		}
-		row := Unfinished{Env: e.name, Member: e.member, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Changed: run.left, Approvals: []Approval{}}
+		row := Unfinished{Env: e.name, Project: e.projectName, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Changed: run.left, Approvals: []Approval{}}
 		if _, known := e.index[run.Commit]; known {
 			t, err := e.newTracer(ctx, e.rewindTo(run))
 			if err == nil {

@@ -128,7 +128,7 @@ func (l *auditLog) write(ctx context.Context) {
 
 func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 	in := l.d.in
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	if len(l.steps) > 0 {
 		files = append(files, ledger.File{Path: record.DeploymentPath(prefix, in.Env, in.Commit, l.token), Content: l.record().JSON(), RemoteOnly: true})
 	}

@@ -29,11 +29,11 @@ import (
 
 // DeployInput is a project to deploy directly, without a pull request or green commit.
 type DeployInput struct {
-	Site   *repository.Site
-	Commit string // the working tree is never deployed
-	Member string // workspace member, "" for the root project
-	Env    string
-	Op     string // name of the Op to run, or "" for components
+	Site    *repository.Site
+	Commit  string // the working tree is never deployed
+	Project string // "" for the top-level project
+	Env     string
+	Op      string // name of the Op to run, or "" for components
 	// Binds is the declaration with the approval rules. It comes from the base branch.
 	Binds    *project.Declaration
 	Dir      string
@@ -77,7 +77,7 @@ func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Depl
 	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err == nil {
-		policy, err = guards.InForce(ctx, in.Site, snap, policy, in.Member)
+		policy, err = guards.InForce(ctx, in.Site, snap, policy, in.Project)
 	}
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Depl
 }
 
 func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy guards.Policy, checkout *repository.Checkout, instance *planning.Instance) (*Deployment, error) {
-	proj, err := repository.FindProject(checkout.Workspace, in.Member)
+	proj, err := repository.FindProject(checkout.Workspace, in.Project)
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func (d *Deployment) Sources(ctx context.Context, names []string) (map[string]di
 
 // Deploy holds the environment's lease while do runs.
 func (d *Deployment) Deploy(ctx context.Context, do func() error) error {
-	return d.session.WithLease(ctx, d.in.Site, d.in.Env, d.in.Member, func(held *lease.Lease) error {
+	return d.session.WithLease(ctx, d.in.Site, d.in.Env, d.in.Project, func(held *lease.Lease) error {
 		if err := d.begin(ctx, held); err != nil {
 			return err
 		}
@@ -193,10 +193,10 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
 	own := sync.OnceValues(func() (guards.ManualGates, error) {
 		authors, err := recording.Deployment{
-			Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
+			Site: d.in.Site, Project: d.in.Project, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
 			Warn: func(text string) { d.warnOnce([]string{text}) },
 		}.Authors(ctx)
-		return guards.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
+		return guards.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Project: d.in.Project, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
 	})
 	d.gates = func() (guards.ManualGates, error) {
 		gates, err := own()
@@ -208,7 +208,7 @@ func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]str
 }
 
 func (d *Deployment) memo() recovery.Memo {
-	memo := recovery.Memo{Member: d.in.Member, Commit: d.in.Commit}
+	memo := recovery.Memo{Project: d.in.Project, Commit: d.in.Commit}
 	if d.own != nil {
 		memo.Head, memo.Base = d.own.in.Head, d.own.in.BaseTip
 	}

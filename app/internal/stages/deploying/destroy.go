@@ -83,7 +83,7 @@ func DestroyPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (Pull
 	if err := ownCredentials(ctx, st, in.Site, name); err != nil {
 		return e.result, err
 	}
-	err := st.WithLease(ctx, in.Site, name, in.Member, func(held *lease.Lease) error {
+	err := st.WithLease(ctx, in.Site, name, in.Project, func(held *lease.Lease) error {
 		e.lease = held
 		return e.run(ctx)
 	})

@@ -47,7 +47,7 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 	if !forStep && j.passed == nil {
 		return env, rootstate.Checked(""), nil
 	}
-	prefix := project.LedgerPrefix(j.in.Member)
+	prefix := project.LedgerPrefix(j.in.Project)
 	snap, err := j.in.Site.Ledger.Snapshot(ctx)
 	if err == nil {
 		env, err = repository.ReadHolds(snap, prefix, j.in.Env)

@@ -54,8 +54,8 @@ func loadOp(c *repository.Checkout, p project.Project, name string) (*project.Op
 
 // OpHost is what an Op needs from the command line.
 type OpHost struct {
-	// PlanStacks plans what `chant lifecycle plan` does, for a workspace member of the Op's commit.
-	PlanStacks func(ctx context.Context, st *stage.Stage, d *project.Declaration, member, env string) (*planning.PlanSet, error)
+	// PlanStacks plans what `chant lifecycle plan` does, for a workspace project of the Op's commit.
+	PlanStacks func(ctx context.Context, st *stage.Stage, d *project.Declaration, projectName, env string) (*planning.PlanSet, error)
 	// ReadFile reads a file of the working tree, where other tools leave their plans.
 	ReadFile func(name string) ([]byte, error)
 	// Show presents a change set when it is composed, or when a gate binds a single plan.

@@ -58,7 +58,7 @@ func (r *opRun) planStacks(ctx context.Context, s *opStep) error {
 	in := r.session.Input()
 	p, _ := in.Checkout.Workspace.ProjectOf(in.Project, s.OpStep)
 	env := cmp.Or(s.Env, in.Env.Name)
-	set, err := r.host.PlanStacks(ctx, r.session.Stage, in.Checkout.Workspace.Declaration, p.Member, env)
+	set, err := r.host.PlanStacks(ctx, r.session.Stage, in.Checkout.Workspace.Declaration, p.ProjectName, env)
 	if err != nil {
 		return err
 	}

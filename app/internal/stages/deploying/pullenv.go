@@ -29,9 +29,9 @@ import (
 // PullEnvInput describes a pull request environment. The merge result is applied there without
 // gates.
 type PullEnvInput struct {
-	Site   *repository.Site
-	Number int
-	Member string // workspace member, "" for the root project
+	Site    *repository.Site
+	Number  int
+	Project string // "" for the top-level project
 	// Head is merged into BaseTip.
 	Head, BaseTip string
 	Dir           string
@@ -94,7 +94,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	own := &pullEnv{in: in, Instance: planning.Instance{Protected: declaredRoots(declared)}, taken: map[string]bool{}}
 	policy := guards.PolicyOf(declared[0].Declaration, project.Env{Name: name, DeclaredAt: in.BaseTip})
 	d, err := deploymentOf(ctx, st, DeployInput{
-		Site: in.Site, Commit: commit, Member: in.Member, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
+		Site: in.Site, Commit: commit, Project: in.Project, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
 	}, policy, checkout, &own.Instance)
 	if err != nil {
 		return nil, err
@@ -212,7 +212,7 @@ func stateOf(t *executor.Task) (string, error) {
 // writePullEnv appends one line of the environment, stamped now.
 func writePullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput, e pullenv.Entry) error {
 	e.Timestamp = gate.Timestamp(st.Now())
-	path := pullenv.Path(project.LedgerPrefix(in.Member), in.Number)
+	path := pullenv.Path(project.LedgerPrefix(in.Project), in.Number)
 	return repository.Pushed(in.Site.Ledger.Update(ctx, "State of a pull request's environment", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: path, Content: e.Line(), Append: true}}, nil
 	}))
@@ -224,7 +224,7 @@ func readPullEnv(ctx context.Context, in PullEnvInput) ([]pullenv.Entry, int, er
 	if err != nil {
 		return nil, 0, err
 	}
-	data, _, err := snap.Read(pullenv.Path(project.LedgerPrefix(in.Member), in.Number))
+	data, _, err := snap.Read(pullenv.Path(project.LedgerPrefix(in.Project), in.Number))
 	if err != nil {
 		return nil, 0, err
 	}

@@ -65,7 +65,7 @@ func (d *Deployment) rulesAt(ctx context.Context, commit string) (project.RuleSe
 	if err != nil {
 		return project.RuleSet{}, err
 	}
-	rules, err := repository.ReadRules(ctx, d.in.Site, snap, project.Env{Name: d.in.Env, DeclaredAt: commit}, d.in.Member)
+	rules, err := repository.ReadRules(ctx, d.in.Site, snap, project.Env{Name: d.in.Env, DeclaredAt: commit}, d.in.Project)
 	if err != nil {
 		return project.RuleSet{}, err
 	}
@@ -103,7 +103,7 @@ func (j *job) meetsTip(t *executor.Task) bool {
 		return true
 	}
 	j.closed.CompareAndSwap(nil, &guards.GateAnswer{
-		Op: t.Component.Name, Gate: project.RulesMember, Env: j.in.Env, Member: j.in.Member, Code: gate.CodeUnenforced, Reason: why, Shut: true,
+		Op: t.Component.Name, Gate: project.RulesMember, Env: j.in.Env, Project: j.in.Project, Code: gate.CodeUnenforced, Reason: why, Shut: true,
 	})
 	return false
 }

@@ -32,10 +32,10 @@ var ErrOverlapped = errors.New("an apply ran during the drift check; check again
 
 // Input names the environment to check.
 type Input struct {
-	Site                *repository.Site
-	Branch, Env, Member string
-	Dir                 string // for checkouts and plans
-	Progress            func(line string)
+	Site                 *repository.Site
+	Branch, Env, Project string
+	Dir                  string // for checkouts and plans
+	Progress             func(line string)
 }
 
 // Status is the outcome for one root or other step.
@@ -150,7 +150,7 @@ func (in Input) endNeedless(ctx context.Context, st *stage.Stage, result Result,
 // keeps that record from displacing the one that a running correction is about to write.
 func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) error {
 	end := func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		return applying.CorrectionFiles(snap, in.Member, record.Apply{
+		return applying.CorrectionFiles(snap, in.Project, record.Apply{
 			Env: in.Env, Commit: p.roots.Commit, Base: p.roots.Commit, Via: record.ViaNothing, Correction: p.corrections + 1, Timestamp: gate.Timestamp(st.Now()),
 		})
 	}
@@ -161,7 +161,7 @@ func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) 
 	if files, err := end(snap); err != nil || len(files) == 0 {
 		return err
 	}
-	return st.WithLease(ctx, in.Site, in.Env, in.Member, func(*lease.Lease) error {
+	return st.WithLease(ctx, in.Site, in.Env, in.Project, func(*lease.Lease) error {
 		if now, err := in.progress(ctx); err != nil || !reflect.DeepEqual(now, p) {
 			return cmp.Or(err, ErrOverlapped)
 		}
@@ -184,7 +184,7 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 	if err != nil {
 		return p, err
 	}
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	env, err := repository.ReadEnv(snap, prefix, in.Env)
 	if err != nil {
 		return p, err
@@ -207,7 +207,7 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 // checkSettled refuses an environment with changes of an unfinished apply that the ledger does not
 // account for, which would read as drift. It returns the branch's commits, newest first.
 func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) ([]string, error) {
-	commits, err := repository.MainlineOf(in.Site, nil, in.Env, in.Member).Of(ctx, in.Branch)
+	commits, err := repository.MainlineOf(in.Site, nil, in.Env, in.Project).Of(ctx, in.Branch)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) (
 	if behind && !p.settled {
 		return nil, repository.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
 	}
-	locks, err := guards.StateLocksOf(st, in.Site, in.Member, in.Env).Read(ctx)
+	locks, err := guards.StateLocksOf(st, in.Site, in.Project, in.Env).Read(ctx)
 	if err == nil && len(locks.Open) > 0 {
 		return nil, repository.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
 	}

@@ -29,10 +29,10 @@ func (in Input) waitingRequests(ctx context.Context) (all []request, _ error) {
 	if err != nil {
 		return nil, err
 	}
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	open, err := repository.OpenRepairs(snap, prefix, in.Env)
 	for _, r := range open {
-		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, in.Member))
+		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, in.Project))
 		if err != nil {
 			return nil, err
 		}
@@ -76,7 +76,7 @@ func (in Input) endRequests(ctx context.Context, st *stage.Stage, numbers []int)
 	if len(numbers) == 0 {
 		return nil
 	}
-	prefix := project.LedgerPrefix(in.Member)
+	prefix := project.LedgerPrefix(in.Project)
 	mark := func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		open, err := repository.OpenRepairs(snap, prefix, in.Env)
 		for _, r := range open {
@@ -88,7 +88,7 @@ func (in Input) endRequests(ctx context.Context, st *stage.Stage, numbers []int)
 		}
 		return files, err
 	}
-	return st.WithLease(ctx, in.Site, in.Env, in.Member, func(*lease.Lease) error {
+	return st.WithLease(ctx, in.Site, in.Env, in.Project, func(*lease.Lease) error {
 		return repository.Pushed(in.Site.Ledger.Update(ctx, "Repair", mark))
 	})
 }

@@ -89,7 +89,7 @@ func (s *survey) readChanges(ctx context.Context) error {
 		if commit == s.roots.Commit {
 			break
 		}
-		parts, err := repository.ReadParts(snap, project.LedgerPrefix(s.Member), s.Env, commit)
+		parts, err := repository.ReadParts(snap, project.LedgerPrefix(s.Project), s.Env, commit)
 		if err != nil {
 			return err
 		}
@@ -120,7 +120,7 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 		return nil, err
 	}
 	// Without groups, each root is compared with the outputs that are deployed now.
-	session, err := planning.SessionAt(ctx, st, commit, s.Member, "tree", planning.PlanInput{
+	session, err := planning.SessionAt(ctx, st, commit, s.Project, "tree", planning.PlanInput{
 		Site: s.Site, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, Progress: s.Progress, WaveByWave: true,
 		RunDir: filepath.Join(s.Dir, project.Short(commit)),
 	})

@@ -138,7 +138,7 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.ProjectName), in.Env.Name)
 	if deployed := env.Commits().At(member); err == nil && deployed != "" {
 		if _, err := in.Site.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack that commit
 			return []string{deployed}, nil
@@ -212,11 +212,11 @@ func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scann
 
 // ReadInputs adds the input files of each member to every version of the owner rules in book. It does nothing unless
 // the proposed version, later, may take an owner away.
-func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, member string, book project.Rulebook, later project.RuleSet) error {
+func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, projectName string, book project.Rulebook, later project.RuleSet) error {
 	if !book.NeedsInputs(later) {
 		return nil
 	}
-	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Member: member, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
+	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
 	defer os.RemoveAll(scanner.RunDir)
 	for i := range book {
 		book[i].Inputs = map[string][]string{}

@@ -75,7 +75,7 @@ func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
 				}
 				for _, env := range r.envsOf(c) {
 					at := scanning.PlacedStep{Ref: ref, Checkout: r.in.Checkout, Project: p, Env: env}
-					if !r.isHere(at) || p.Member != r.in.Project.Member || ref.Member() != r.own.Member {
+					if !r.isHere(at) || p.ProjectName != r.in.Project.ProjectName || ref.Member() != r.own.Member {
 						steps = append(steps, at)
 					}
 				}
@@ -111,7 +111,7 @@ func (r claimReader) resourcesOf(ctx context.Context, at scanning.PlacedStep) (k
 	}
 	var err error
 	other.Now, err = r.declared(ctx, at)
-	if err != nil && other.SameEnv && at.Project.Member == r.in.Project.Member && !at.Component.Disabled {
+	if err != nil && other.SameEnv && at.Project.ProjectName == r.in.Project.ProjectName && !at.Component.Disabled {
 		return other, engine.Tell(fmt.Errorf("nothing can be deleted while it is unknown what step %s declares; correct that step (%s:%d), or disable its component: %s",
 			at.Member(), at.Step().File, at.Step().Line, r.Words(ctx, err)))
 	}
@@ -123,7 +123,7 @@ func (r claimReader) resourcesOf(ctx context.Context, at scanning.PlacedStep) (k
 		return other, nil
 	}
 	checkout, _ := r.Scope.History.CheckoutAt(ctx, r.since) // without that commit, all of the step's resources count as new
-	if before, found := scanning.StepsAt(checkout, at.Project.Member, at.Env)[at.Member()]; found && !r.isHere(before) {
+	if before, found := scanning.StepsAt(checkout, at.Project.ProjectName, at.Env)[at.Member()]; found && !r.isHere(before) {
 		other.Before, _ = r.declared(ctx, before)
 	}
 	return other, nil
@@ -144,7 +144,7 @@ func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]ki
 		}
 	}
 	identity := []engine.Target{{Member: r.own.Member, Kind: target.Kind}}
-	ownEntry := r.isHere(at) && at.Project.Member == r.in.Project.Member && r.logins().entryOf(at.Member()).Name != r.logins().entryOf(r.own.Member).Name
+	ownEntry := r.isHere(at) && at.Project.ProjectName == r.in.Project.ProjectName && r.logins().entryOf(at.Member()).Name != r.logins().entryOf(r.own.Member).Name
 	if ownEntry {
 		identity[0].Member = at.Member()
 	}

@@ -64,7 +64,7 @@ func (l logins) entryOf(member string) stage.Entry {
 }
 
 func (l logins) qualified(member string) string {
-	return strings.TrimPrefix(l.project.Member+"/", "/") + member
+	return strings.TrimPrefix(l.project.ProjectName+"/", "/") + member
 }
 
 // login gives one step, or the members of one group, their credentials until done is called. done is never nil.

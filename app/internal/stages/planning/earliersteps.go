@@ -104,11 +104,11 @@ func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target
 		return version{EarlierStep: engine.EarlierStep{Target: target, Commit: commit, Same: true}, found: true}, nil
 	}
 	checkout, err := now.Scope.History.CheckoutAt(ctx, commit)
-	at, found := scanning.StepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
+	at, found := scanning.StepsAt(checkout, now.in.Project.ProjectName, now.in.Env)[m.name]
 	switch {
 	case repository.ForUser(err) != nil: // such as a submodule that is gone
 		return version{problem: repository.ForUser(err).Error()}, nil //nolint:nilerr // no later commit can correct it
-	case !found && touched && scanning.HasComponentStep(checkout, now.in.Project.Member, m.Ref):
+	case !found && touched && scanning.HasComponentStep(checkout, now.in.Project.ProjectName, m.Ref):
 		return version{problem: "it was not in environment " + now.in.Env.Name}, nil
 	case err != nil, !found, at.Step().Kind != target.Kind:
 		return version{}, err

@@ -18,7 +18,7 @@ import (
 
 // grantID identifies a root by its name and directory.
 func grantID(p project.Project, member, dir string) string {
-	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", p.Member, member, dir)))
+	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", p.ProjectName, member, dir)))
 }
 
 // checkGrant refuses restricted credentials to a root until one of their owners has granted them. Otherwise a pull
@@ -43,7 +43,7 @@ func (l logins) updateGrants(ctx context.Context) error {
 	host := l.stage.Credentials
 	site := l.site
 	env := l.env
-	member := l.project.Member
+	projectName := l.project.ProjectName
 	entries := host.Entries(site.Repo, env)
 	if len(entries) == 0 {
 		return nil
@@ -52,7 +52,7 @@ func (l logins) updateGrants(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(member), env)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (l logins) updateGrants(ctx context.Context) error {
 			return err
 		}
 	}
-	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
+	return host.Expire(ctx, site.Repo, env, projectName, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
 }
 
 // rootsAt returns the grant IDs of the roots at a commit: of every project if all is set, else of this one. An empty
@@ -84,7 +84,7 @@ func (l logins) rootsAt(ctx context.Context, commit string, all bool) (ids []str
 	}
 	for _, p := range checkout.Workspace.Projects {
 		for member, at := range project.Locations(p) {
-			if all || p.Member == l.project.Member {
+			if all || p.ProjectName == l.project.ProjectName {
 				ids = append(ids, grantID(p, member, at.Dir))
 			}
 		}

@@ -32,7 +32,7 @@ type PartPlanner struct {
 func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*PartPlanner, error) {
 	in.BaseTip = like.BaseTip
 	in.Env = like.Env
-	in.Member = like.Member
+	in.Project = like.Project
 	in.RootOnly = true
 	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
@@ -66,7 +66,7 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 }
 
 func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, p guards.Policy, checkout *repository.Checkout, at envProject, mergeBase string) error {
-	p, err := in.inForce(ctx, p, at.project.Member)
+	p, err := in.inForce(ctx, p, at.project.ProjectName)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func placedTarget(at scanning.PlacedStep, u upstream.Values, like engine.Target)
 // environment gets no outputs.
 func (p *planner) targetOf(ctx context.Context, at scanning.PlacedStep, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	var u upstream.Values
-	if at.Project.Member == p.in.Project.Member && at.Env.Name == p.in.Env.Name {
+	if at.Project.ProjectName == p.in.Project.ProjectName && at.Env.Name == p.in.Env.Name {
 		u = p.outputsFor(ctx, at)
 	}
 	target, missing, err := placedTarget(at, u, like)

@@ -44,7 +44,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 			return in.unlessLedgerIsOptional(ctx, err)
 		}
 	}
-	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.Member)
+	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.ProjectName)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	}
 	planned, err := book.Planned(ctx, in.Checkout.Commit)
 	if err == nil {
-		err = ReadInputs(ctx, s.Stage, in.Site, in.Env, in.Project.Member, book.Rulebook, planned)
+		err = ReadInputs(ctx, s.Stage, in.Site, in.Env, in.Project.ProjectName, book.Rulebook, planned)
 	}
 	if err != nil {
 		return err

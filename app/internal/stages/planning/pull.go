@@ -25,11 +25,11 @@ type PullInput struct {
 	// Head is planned merged into BaseTip.
 	Head, BaseTip, BaseBranch string
 	Number                    int
-	// Env selects one environment, and Member one workspace project. "" selects all.
-	Env, Member string
+	// Env selects one environment, and Project one workspace project. "" selects all.
+	Env, Project string
 	// ServerOnly skips the environments that run in CI.
 	ServerOnly bool
-	// RootOnly makes an empty Member select only the project at the top of the repository.
+	// RootOnly makes an empty Project select only the project at the top of the repository.
 	RootOnly bool
 	Gate     string // overrides the environment's gate if set
 	Dir      string // run directory; the caller removes it
@@ -42,11 +42,11 @@ type PullInput struct {
 
 // PullPlan is the plan of a pull request for one environment and project.
 type PullPlan struct {
-	Policy guards.Policy
-	Member string
-	Set    *PlanSet // nil when nothing was planned
-	Tree   string   // git tree planned, "" if a conflict prevents a plan
-	Report report.Report
+	Policy  guards.Policy
+	Project string
+	Set     *PlanSet // nil when nothing was planned
+	Tree    string   // git tree planned, "" if a conflict prevents a plan
+	Report  report.Report
 }
 
 // Trust is the declaration that decides who may approve. It comes from the base branch, so a pull request cannot change
@@ -139,8 +139,8 @@ func (in PullInput) skips(env project.Env) bool {
 
 // wantsProject reports whether a workspace project is to be planned.
 func (in PullInput) wantsProject(name string) bool {
-	all := in.Member == "" && !in.RootOnly
-	return all || name == in.Member
+	all := in.Project == "" && !in.RootOnly
+	return all || name == in.Project
 }
 
 // wanted returns the requested environments and projects.
@@ -154,7 +154,7 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 			env.Gate = in.Gate
 		}
 		for _, proj := range projects {
-			if in.wantsProject(proj.Member) {
+			if in.wantsProject(proj.ProjectName) {
 				all = append(all, envProject{env: env, project: proj})
 			}
 		}
@@ -187,11 +187,11 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 }
 
 func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guards.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
-	p, err := in.inForce(ctx, p, proj.Member)
+	p, err := in.inForce(ctx, p, proj.ProjectName)
 	if err != nil {
 		return PullPlan{}, err
 	}
-	plan := PullPlan{Policy: p, Member: proj.Member}
+	plan := PullPlan{Policy: p, Project: proj.ProjectName}
 	started := st.Now()
 	set, err := PlanMembers(ctx, st, in.planInput(p, checkout, proj, mergeBase))
 	if err != nil {
@@ -199,7 +199,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guard
 		if problem == nil {
 			return PullPlan{}, err
 		}
-		plan.Report, err = in.FailedReport(p, proj.Member, mergeBase, problem)
+		plan.Report, err = in.FailedReport(p, proj.ProjectName, mergeBase, problem)
 		return plan, err
 	}
 	if !set.started.IsZero() && set.started.Before(started) { // other workers may have planned parts for an earlier attempt of this job
@@ -218,30 +218,30 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guard
 	if err != nil {
 		return PullPlan{}, err
 	}
-	in.address(&plan.Report, p, proj.Member, mergeBase)
+	in.address(&plan.Report, p, proj.ProjectName, mergeBase)
 	return plan, nil
 }
 
-func (in PullInput) inForce(ctx context.Context, p guards.Policy, member string) (guards.Policy, error) {
+func (in PullInput) inForce(ctx context.Context, p guards.Policy, projectName string) (guards.Policy, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return guards.Under(p, repository.Enforced(in.Site, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
 	}
-	return guards.InForce(ctx, in.Site, snap, p, member)
+	return guards.InForce(ctx, in.Site, snap, p, projectName)
 }
 
 func (in PullInput) planInput(p guards.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) PlanInput {
 	return PlanInput{
 		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
-		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
+		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.ProjectName)),
 		Progress: in.Progress, Ending: in.Ending, workers: in.workers,
 	}
 }
 
 // address sets a report's pull request, environment and gate.
-func (in PullInput) address(r *report.Report, p guards.Policy, member, mergeBase string) {
+func (in PullInput) address(r *report.Report, p guards.Policy, projectName, mergeBase string) {
 	r.Env = p.Env.Name
-	r.Member = member
+	r.Project = projectName
 	r.Base = mergeBase
 	r.Head = in.Head
 	r.Op = "pr-unknown"
@@ -249,17 +249,17 @@ func (in PullInput) address(r *report.Report, p guards.Policy, member, mergeBase
 	if in.Number > 0 {
 		number := in.Number
 		r.PR = &number
-		r.Op = project.OpPull(in.Number, member)
+		r.Op = project.OpPull(in.Number, projectName)
 	}
 }
 
 // FailedReport returns the report of a project that failed to plan.
-func (in PullInput) FailedReport(p guards.Policy, member, mergeBase string, problem error) (report.Report, error) {
+func (in PullInput) FailedReport(p guards.Policy, projectName, mergeBase string, problem error) (report.Report, error) {
 	r, err := report.New(report.Plan, nil, nil)
 	if err != nil {
 		return report.Report{}, err
 	}
-	in.address(&r, p, member, mergeBase)
+	in.address(&r, p, projectName, mergeBase)
 	r.Status, r.Message = report.PlanFailed, problem.Error()
 	if errors.Is(problem, runctl.ErrCancelled) {
 		r.Cancelled = problem.Error()
@@ -276,15 +276,15 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 	}
 	var plans []PullPlan
 	for _, at := range b.Places(in.BaseBranch, defaultEnv) {
-		if in.skips(at.Env) || !in.wantsProject(at.Member) {
+		if in.skips(at.Env) || !in.wantsProject(at.Project) {
 			continue
 		}
 		p := guards.PolicyOf(b.Declaration, at.Env)
-		r, err := in.FailedReport(p, at.Member, mergeBase, problem)
+		r, err := in.FailedReport(p, at.Project, mergeBase, problem)
 		if err != nil {
 			return nil, trust, err
 		}
-		plans = append(plans, PullPlan{Policy: p, Member: at.Member, Report: r})
+		plans = append(plans, PullPlan{Policy: p, Project: at.Project, Report: r})
 	}
 	return plans, trust, nil
 }
@@ -381,8 +381,8 @@ func refuseObstacles(site *repository.Site, base, head *project.Declaration) err
 
 // removedProjects describes the workspace projects that a change removes. No plan is made for them.
 func removedProjects(before *project.Declaration, now []project.Project) (notices []string) {
-	for _, m := range before.Members {
-		if m.Kind == "chant" && !slices.ContainsFunc(now, func(p project.Project) bool { return p.Member == m.Name || p.Dir == m.Dir }) {
+	for _, m := range before.ListedProjects {
+		if m.Kind == "chant" && !slices.ContainsFunc(now, func(p project.Project) bool { return p.ProjectName == m.Name || p.Dir == m.Dir }) {
 			notices = append(notices, fmt.Sprintf("workspace member %s is removed, and any resources of its roots are left behind; to destroy them, remove and apply those roots first", m.Name))
 		}
 	}

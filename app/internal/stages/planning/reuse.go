@@ -38,7 +38,7 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 		reuse.Files += textMap(files).String()
 		// A whole plan is reused only outside applies and groups, and only if no check needs the resource IDs that the cache omits.
 		if reuse.Accepts != engine.NoReads && len(members) == 1 && !statecheck.ComparesObjects(p.Scope, m.Component.Name) {
-			reuse.Source = p.in.Project.Member + " " + source
+			reuse.Source = p.in.Project.ProjectName + " " + source
 		}
 	}
 	return reuse

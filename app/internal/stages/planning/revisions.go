@@ -62,8 +62,8 @@ type Revisions struct {
 }
 
 // NewRevisions returns the revisions of the plan that shown describes.
-func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown guards.Shown) *Revisions {
-	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Member: member, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, projectName string, shown guards.Shown) *Revisions {
+	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &Revisions{scanner: scanner, shown: shown, byTree: map[string]Revision{}}
 }
 

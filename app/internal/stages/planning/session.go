@@ -128,12 +128,12 @@ func (s *Session) Reasons(ctx context.Context) (map[string]selecting.Reason, err
 
 // SessionAt is NewSession for a workspace project at a commit, which it checks out into the subdirectory dir of
 // in.RunDir.
-func SessionAt(ctx context.Context, st *stage.Stage, commit, member, dir string, in PlanInput) (s *Session, err error) {
+func SessionAt(ctx context.Context, st *stage.Stage, commit, projectName, dir string, in PlanInput) (s *Session, err error) {
 	in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir))
 	if err != nil {
 		return nil, err
 	}
-	in.Project, err = repository.FindProject(in.Checkout.Workspace, member)
+	in.Project, err = repository.FindProject(in.Checkout.Workspace, projectName)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if s.CompareKey != nil {
 		o.in.compareKey = s.CompareKey(s.in.Site.Repo)
 	}
-	o.in.unpushedStates = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).UnpushedStates(s.in.Checkout.Commit)
+	o.in.unpushedStates = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.ProjectName, s.in.Env.Name).UnpushedStates(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
 	}

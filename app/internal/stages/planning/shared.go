@@ -23,7 +23,7 @@ import (
 // component.
 type Part struct {
 	Env        string   `json:"env"`
-	Member     string   `json:"member,omitempty"`
+	Project    string   `json:"member,omitempty"`
 	BaseTip    string   `json:"baseTip"`
 	Components []string `json:"components"`
 	// Basis is a hash of the version, commit, policies and selection. Every worker must compute the same one.
@@ -92,7 +92,7 @@ func (p *planner) planParts(ctx context.Context, selection graph.Selection) (pla
 	basis := p.basis(selection)
 	for _, components := range pools.Parts(selection.Order(), p.readsOrFollows) {
 		if !slices.ContainsFunc(components, staysHere) {
-			parts = append(parts, Part{Env: p.in.Env.Name, Member: p.in.Project.Member, BaseTip: p.in.Onto, Components: components, Basis: basis, Reuse: runctl.From(ctx).Reuse})
+			parts = append(parts, Part{Env: p.in.Env.Name, Project: p.in.Project.ProjectName, BaseTip: p.in.Onto, Components: components, Basis: basis, Reuse: runctl.From(ctx).Reuse})
 		}
 	}
 	results, err := p.in.workers.Plan(ctx, parts)

@@ -219,7 +219,7 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 	name := ref.Member()
 	target := engine.Target{
 		Member: name, Kind: step.Kind, Input: values, Vars: stepref.Vars(values), Destroy: name == in.destroy,
-		Env: in.Env.Name, Project: in.Project.Member,
+		Env: in.Env.Name, Project: in.Project.ProjectName,
 		UnpushedStates: in.unpushedStates, CompareKey: in.compareKey, PlanOnly: in.planOnly, Replace: in.Roots[name],
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}

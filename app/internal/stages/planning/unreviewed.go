@@ -41,7 +41,7 @@ func (s *Session) notRun(ctx context.Context, members []*member) (idle map[strin
 	if err != nil {
 		return nil, nil, in.unlessLedgerIsOptional(ctx, err)
 	}
-	records := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	records := history.In(snap, project.LedgerPrefix(in.Project.ProjectName), in.Env.Name)
 	var below rootstate.Span
 	if in.scope.History.TracksStates() {
 		origin := guards.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.left.Renamed}

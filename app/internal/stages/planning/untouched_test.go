@@ -19,7 +19,7 @@ func TestUntouched(t *testing.T) {
 	}
 	ruled := stagetest.Layout{"chant.config.json": `{"terraform":{"roots":{"a":{"dir":"a"},"b":{"dir":"b"}},"rules":[{"match":"new/{x}"}]}}`}
 	onlyB := declared(`"x-bot":{"plan":{"paths":["b/**"]}}`)
-	member := declared(`"members":[{"name":"top","dir":".","kind":"chant"},{"name":"m","dir":"m","kind":"chant"}]`).State("m/c", "c").
+	twoProjects := declared(`"members":[{"name":"top","dir":".","kind":"chant"},{"name":"m","dir":"m","kind":"chant"}]`).State("m/c", "c").
 		With("m/chant.config.json", `{"terraform":{"roots":{"c":{"dir":"c"}}}}`).
 		With("m/c.component.json", stagetest.Layout{}.Component("c", "c", "")["c.component.json"])
 	linked := stagetest.Layout{"a.component.json@": "defs/a.json", "defs/a.json": stagetest.Layout{}.Component("a", "a", "")["a.component.json"]}
@@ -29,13 +29,13 @@ func TestUntouched(t *testing.T) {
 	}{
 		"an unrelated file":          {change: web, want: true},
 		"behind a change to a root":  {change: web, later: stagetest.Edits("a"), want: true},
-		"beside a member":            {base: member, change: web, want: true},
+		"beside a member":            {base: twoProjects, change: web, want: true},
 		"outside plan.paths":         {base: onlyB, change: stagetest.Edits("a"), want: true},
 		"a new file in a root":       {change: stagetest.Edits("a")},
 		"a lock file":                {change: stagetest.Layout{"a/.terraform.lock.hcl": "# new"}},
 		"a deleted file":             {change: stagetest.Layout{"a/backend.tf": ""}},
 		"the second environment":     {change: stagetest.Edits("b")},
-		"a member's root":            {base: member, change: stagetest.Edits("m/c")},
+		"a member's root":            {base: twoProjects, change: stagetest.Edits("m/c")},
 		"a module":                   {base: stagetest.Edits("mod").With("a/m.tf", `module "m" { source = "../mod" }`), change: stagetest.Layout{"mod/more.tf": "# more"}},
 		"a module that main adopted": {base: stagetest.Edits("mod"), change: stagetest.Layout{"mod/more.tf": "# more"}, later: stagetest.Layout{"a/m.tf": `module "m" { source = "../mod" }`}},
 		"a root without a component": {base: stagetest.Layout{"a.component.json": ""}, change: stagetest.Edits("a")},

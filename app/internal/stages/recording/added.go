@@ -26,7 +26,7 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 		return nil, err
 	}
 	inUse := false
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		bases, err := in.basesAt(snap, project.LedgerPrefix(projectName), before, line)
 		if err != nil {
 			return nil, err
@@ -158,7 +158,7 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 		if !hasEnv(merged.Declaration, r.in.Branch, env.Name) {
 			continue
 		}
-		theirs, err := repository.ReadMerge(snap, project.LedgerPrefix(m.Member), env.Name, m.Commit)
+		theirs, err := repository.ReadMerge(snap, project.LedgerPrefix(m.Project), env.Name, m.Commit)
 		if err != nil || theirs == nil || !approvesRules(*theirs) {
 			return false, err
 		}

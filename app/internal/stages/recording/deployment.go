@@ -24,10 +24,10 @@ import (
 
 // Deployment is a commit that a release, a fan-out, a run or an Op deploys.
 type Deployment struct {
-	Site   *repository.Site
-	Member string
-	Policy guards.Policy
-	Commit string
+	Site    *repository.Site
+	Project string
+	Policy  guards.Policy
+	Commit  string
 	// Base is the command's --base, used for roots that have deployed nothing. It may be empty.
 	Base string
 	// Upstream has an entry for each of the deployment's roots, with those that it depends on or reads.
@@ -53,7 +53,7 @@ func (d Deployment) Authors(ctx context.Context) (applygates.Deployment, error) 
 	if !d.Policy.ReviewRules {
 		return applygates.Deployment{}, nil
 	}
-	r := &deploymentReader{Deployment: d, prefix: project.LedgerPrefix(d.Member), merges: map[string]record.Merge{}, ranges: map[string][]record.Merge{}}
+	r := &deploymentReader{Deployment: d, prefix: project.LedgerPrefix(d.Project), merges: map[string]record.Merge{}, ranges: map[string][]record.Merge{}}
 	found, err := r.read(ctx)
 	if unknown, ok := errors.AsType[unknownAuthorsError](err); ok {
 		return applygates.Deployment{Unknown: unknown.Error()}, nil
@@ -198,7 +198,7 @@ func (r *deploymentReader) since(ctx context.Context, from string) ([]record.Mer
 }
 
 func (r *deploymentReader) walk(ctx context.Context, tip string, w git.Walk) (merges []record.Merge, _ error) {
-	line, err := repository.MainlineOf(r.Site, r.snap, r.Policy.Env.Name, r.Member).Walk(ctx, tip, w)
+	line, err := repository.MainlineOf(r.Site, r.snap, r.Policy.Env.Name, r.Project).Walk(ctx, tip, w)
 	if err != nil {
 		return nil, err
 	}

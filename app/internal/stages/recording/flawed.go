@@ -16,7 +16,7 @@ import (
 // commit has one, or its base is not on the mainline. Either can close a gate to every approver.
 func (in RecordInput) flawed(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline) (map[string]bool, error) {
 	found := map[string]bool{}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env.Name)
 		if err != nil {
 			return nil, err

@@ -169,7 +169,7 @@ func lastApplied(ctx context.Context, st *stage.Stage, site *repository.Site, br
 	}
 	commits := map[string]bool{}
 	for _, at := range places {
-		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 		if err != nil || env.Applied == nil {
 			return nil
 		}

@@ -51,7 +51,7 @@ func (t *tracer) load(ctx context.Context) error {
 	if t.revs != nil {
 		return nil
 	}
-	t.revs = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Member, t.Plan.Shown)
+	t.revs = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Project, t.Plan.Shown)
 	t.valid = map[record.Reliance]bool{}
 	t.merges = map[string]gate.Verdict{}
 	origin := planning.OriginOf(t.Plan.Shown)
@@ -85,7 +85,7 @@ func (t *tracer) load(ctx context.Context) error {
 
 // walk sets t.since to the merges and pushes from base to tip. reached is false if base is not on tip's mainline.
 func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err error) {
-	line, err := repository.MainlineOf(t.Site, t.snap, t.Policy.Env.Name, t.Member).Walk(ctx, tip, git.Walk{Stop: base})
+	line, err := repository.MainlineOf(t.Site, t.snap, t.Policy.Env.Name, t.Project).Walk(ctx, tip, git.Walk{Stop: base})
 	if err != nil {
 		return false, err
 	}

@@ -30,7 +30,7 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 	if files, err := history.LayoutEdits(ctx, r.in.Site.Clone, m.Base, m.Commit); err != nil || len(files) == 0 {
 		return err
 	}
-	revs := planning.NewRevisions(r.Stage, r.in.Site, r.policy.Env, m.Member, plan.Shown)
+	revs := planning.NewRevisions(r.Stage, r.in.Site, r.policy.Env, m.Project, plan.Shown)
 	before, beforeErr := revs.At(ctx, m.Base)
 	after, afterErr := revs.At(ctx, m.Commit)
 	if err := errors.Join(beforeErr, afterErr); err != nil {
@@ -86,7 +86,7 @@ func (r *recording) addNeeds(ctx context.Context, snap *ledger.Snapshot, m *reco
 	}
 	who := r.question(d).Who
 	repository.SetPlanned(who, func() (string, error) { return m.Commit, nil })
-	rules, _, err := repository.OwnerRules(ctx, who, snap, m.Member)
+	rules, _, err := repository.OwnerRules(ctx, who, snap, m.Project)
 	m.OwnedInputs = applygates.OwnedInputs(plan, rules)
 	if r.policy.ReviewRules && len(rules) > 0 {
 		m.Needs = gate.NeedKeys(plan.Needs(rules))

@@ -66,7 +66,7 @@ func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.S
 
 // atGates returns the approvals at the gates of the commits below the question's plan.
 func (q PullQuestion) atGates(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (rootstate.Quorum, error) {
-	scope := applygates.Scope{Span: base, Member: q.Member, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
+	scope := applygates.Scope{Span: base, Project: q.Project, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
 	votes, err := history.Approvals{Stage: st, Site: q.Site, Policy: q.Policy, Scope: scope}.Quorum(ctx, snap, nil, cover.Side{})
 	if errors.Is(err, history.ErrNoForge) || errors.Is(err, repository.ErrNoReviews) { // they cannot be checked here
 		return rootstate.Quorum{}, nil
@@ -161,7 +161,7 @@ func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, 
 	if q.Who == nil || len(m.OwnedInputs) == 0 || len(unapproved) == 0 {
 		return nil, nil
 	}
-	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Member)
+	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Project)
 	for _, root := range applygates.Running(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
 		if unapproved[0].Changed(root) && !base.HasApplied(root, m.Commit) {
 			needs = append(needs, applygates.UnaskedOwners(q.Plan.gatePlan(), rules, root, m.OwnedInputs[root])...)

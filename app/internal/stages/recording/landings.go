@@ -161,7 +161,7 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 	}
 	direct := map[string]bool{}
 	provisional = map[string]bool{}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		records, err := repository.ReadDeployed(snap, project.LedgerPrefix(projectName), env.Name)
 		if err != nil {
 			return nil, nil, err
@@ -192,13 +192,13 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 
 // RecordedAsDirect reports whether a commit has a readable record that names no pull request.
 func RecordedAsDirect(snap *ledger.Snapshot, at repository.StatusPlace, sha string) bool {
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, sha)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, sha)
 	return err == nil && m != nil && m.Direct()
 }
 
 // IsProvisional reports whether a commit has a readable record that is provisional.
 func IsProvisional(snap *ledger.Snapshot, at repository.StatusPlace, sha string) bool {
-	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, sha)
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, sha)
 	return err == nil && m != nil && m.Provisional
 }
 

@@ -15,7 +15,7 @@ func (q PullQuestion) withLapsedOwners(ctx context.Context, snap *ledger.Snapsho
 	if len(traces) == 0 || len(v.facts.Owners.Needs) == 0 || q.Who == nil {
 		return lacks, nil
 	}
-	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Member)
+	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Project)
 	if err != nil {
 		return nil, err
 	}

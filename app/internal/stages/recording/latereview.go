@@ -14,7 +14,7 @@ func ReviewedLate(snap *ledger.Snapshot, m *record.Merge) bool {
 	if m == nil || m.PR == nil || m.Digest.IsZero() {
 		return false
 	}
-	lines, err := guards.GateLines(snap, project.LedgerPrefix(m.Member), m.Op)
+	lines, err := guards.GateLines(snap, project.LedgerPrefix(m.Project), m.Op)
 	return err == nil && onlyFromForgeSince(lines, *m)
 }
 
@@ -37,7 +37,7 @@ func onlyFromForgeSince(lines []gate.Record, m record.Merge) (found bool) {
 // renewed returns an approved record with a later timestamp, so that the late approvals and waivers of its plan
 // count. The rest stays, because its apply may have begun to change what a new plan would read.
 func (r *recording) renewed(snap *ledger.Snapshot, m record.Merge) (record.Merge, error) {
-	lines, err := guards.GateLines(snap, project.LedgerPrefix(m.Member), m.Op)
+	lines, err := guards.GateLines(snap, project.LedgerPrefix(m.Project), m.Op)
 	at, _ := gate.Stamp(lines, r.Now())
 	m.Timestamp = gate.Timestamp(at)
 	return m, err

@@ -111,7 +111,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 
 // byGreenGate looks for an approval that covers the merge change, at the gates of the merge later.
 func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
-	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
+	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Project))
 	if err != nil {
 		return none, nil, err
 	}

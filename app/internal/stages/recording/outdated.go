@@ -32,7 +32,7 @@ func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, ti
 	if err != nil || !slices.Equal(conflicts, noted) {
 		return err == nil, err
 	}
-	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown).At(ctx, commit)
+	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Project, q.Plan.Shown).At(ctx, commit)
 	then := maps.Clone(q.Plan.Shown.Sources)
 	delete(then, project.RulesMember) // see RulesMoved
 	return !maps.Equal(now.Sources, then), err
@@ -91,7 +91,7 @@ func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, en
 		return applies, err
 	}
 	// The clone may lack the attempted commit. Its partial applies can still be read from the ledger.
-	line, _ := repository.MainlineOf(q.Site, snap, name, q.Member).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
+	line, _ := repository.MainlineOf(q.Site, snap, name, q.Project).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
 	for _, commit := range lists.Union(repository.SHAs(line), []string{env.Attempt.Commit}) {
 		parts, err := repository.ReadParts(snap, q.prefix(), name, commit)
 		if err != nil {

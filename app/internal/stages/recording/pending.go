@@ -21,7 +21,7 @@ func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env pr
 }
 
 func (in RecordInput) mainline(b repository.Bound, env project.Env) repository.Mainline {
-	return repository.MainlineOf(in.Site, nil, env.Name, repository.MembersOf(b)...)
+	return repository.MainlineOf(in.Site, nil, env.Name, repository.ProjectsOf(b)...)
 }
 
 func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) ([]git.Commit, error) {
@@ -84,7 +84,7 @@ func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, l
 // isRecorded reports whether a commit has a record. The workspace projects of b are recorded together, so a record in
 // any of them will do.
 func isRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, commit string) (bool, error) {
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		_, found, err := snap.Read(record.MergePath(project.LedgerPrefix(projectName), env.Name, commit))
 		if err != nil || found {
 			return found, err
@@ -95,7 +95,7 @@ func isRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, comm
 
 // Begun reports whether an environment has any merge record.
 func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, error) {
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		held, err := snap.List(path.Dir(path.Dir(record.MergePath(project.LedgerPrefix(projectName), env.Name, strings.Repeat("0", 40)))))
 		if err != nil || len(held) > 0 {
 			return len(held) > 0, err
@@ -144,7 +144,7 @@ func toRecord(line []git.Commit) []git.Commit {
 // pullGates returns the numbers of the pull requests that have a gate file on the ledger.
 func pullGates(snap *ledger.Snapshot, b repository.Bound) (map[int]bool, error) {
 	gates := map[int]bool{}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		files, err := snap.List(path.Dir(gate.Path(project.LedgerPrefix(projectName), project.OpPull(1, projectName))))
 		if err != nil {
 			return nil, err

@@ -108,7 +108,7 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 // name on the ledger may be in use.
 func neededCommits(snap *ledger.Snapshot, b repository.Bound, defaultEnv string) (map[string]bool, error) {
 	needed := map[string]bool{}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		prefix := project.LedgerPrefix(projectName)
 		var names []string
 		for _, env := range b.Envs(defaultEnv) {

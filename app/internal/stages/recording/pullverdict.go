@@ -26,12 +26,12 @@ import (
 // PullQuestion asks whether a plan of a pull request, or of its merge, is approved. The note
 // and the merge record both ask it, so they cannot disagree.
 type PullQuestion struct {
-	Site   *repository.Site
-	Policy guards.Policy
-	Member string
-	Number int
-	Plan   StoredPlan
-	Who    *repository.Approvers
+	Site    *repository.Site
+	Policy  guards.Policy
+	Project string
+	Number  int
+	Plan    StoredPlan
+	Who     *repository.Approvers
 
 	// reproduced is the approved head planned again, if the approval stored no plan.
 	reproduced StoredPlan
@@ -63,11 +63,11 @@ func (p StoredPlan) gatePlan() gate.Plan {
 	return gate.Plan{Side: p.side(), Nothing: planning.OriginOf(p.Shown).Nothing}
 }
 
-func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
+func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Project) }
 
 // newestApproval finds the valid approval of the plan's digest, or else the newest valid one.
 func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (v pullVerdict, err error) {
-	v.query = guards.GateQuery(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
+	v.query = guards.GateQuery(st, q.Policy, project.OpPull(q.Number, q.Project), q.Plan.Document.Digest)
 	origin := planning.OriginOf(q.Plan.Shown)
 	if q.Who != nil {
 		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })

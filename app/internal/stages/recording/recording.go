@@ -77,9 +77,9 @@ type RecordInput struct {
 	Gate string
 	// RequireReview adds the review rule.
 	RequireReview bool
-	// OnlyMember limits recording to the workspace project Member, for a job that has only that project's credentials.
-	OnlyMember bool
-	Member     string
+	// OnlyProject limits recording to Project, for a job that has only that project's credentials.
+	OnlyProject bool
+	Project     string
 	// Comments reads a pull request's approvals from the forge before its merge is recorded. On a server, which has read
 	// the comments already, it reads only reviews. It may be nil.
 	Comments CommentReader
@@ -105,8 +105,8 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	if err != nil {
 		return nil, err
 	}
-	if in.OnlyMember {
-		b = repository.NewBound(b.Declaration, []string{in.Member})
+	if in.OnlyProject {
+		b = repository.NewBound(b.Declaration, []string{in.Project})
 	}
 	var written []record.Merge
 	var unplanned error
@@ -261,10 +261,10 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 	if problem == nil {
 		defer release()
 		for _, proj := range checkout.Workspace.Projects {
-			if r.in.OnlyMember && proj.Member != r.in.Member {
+			if r.in.OnlyProject && proj.ProjectName != r.in.Project {
 				continue
 			}
-			d, found, err := r.underFormerName(ctx, b, checkout.Workspace.Declaration, proj.Member)
+			d, found, err := r.underFormerName(ctx, b, checkout.Workspace.Declaration, proj.ProjectName)
 			if err == nil && !found {
 				d, err = r.planProject(ctx, checkout, proj, changes, dir)
 			}
@@ -274,7 +274,7 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 			drafts = append(drafts, d)
 		}
 	}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		switch {
 		case problem != nil:
 			drafts = append(drafts, notPlannedDraft(projectName, problem.Error()))
@@ -301,35 +301,35 @@ func notPlannedDraft(projectName, why string) draftRecord {
 // commit.
 func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, changes span, dir string) (draftRecord, error) {
 	if r.merged {
-		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.Member)
+		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.ProjectName)
 		if err != nil {
 			return draftRecord{}, err
 		}
 		// Do not reuse an empty plan: it may have been made when the branch already had the merge, before the forge
 		// reported that.
 		reusable := found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned)
-		if reusable && r.sameRules(ctx, proj.Member, stored) {
+		if reusable && r.sameRules(ctx, proj.ProjectName, stored) {
 			origin := planning.OriginOf(stored.Shown)
 			origin.Base = r.base()
 			origin.Head = r.commit.SHA
 			stored.Shown.Origin = &origin
-			return draftRecord{projectName: proj.Member, plan: stored}, nil
+			return draftRecord{projectName: proj.ProjectName, plan: stored}, nil
 		}
 	}
 	started := r.Now()
 	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
 		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
-		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
+		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.ProjectName)), Progress: r.in.Progress,
 	})
 	if problem := repository.ForUser(err); problem != nil {
-		return notPlannedDraft(proj.Member, problem.Error()), nil
+		return notPlannedDraft(proj.ProjectName, problem.Error()), nil
 	}
 	if err != nil {
 		return draftRecord{}, err
 	}
 	set.SetOrigin(r.base(), r.commit.SHA, started)
 	set.PrintWarnings(r.in.Progress)
-	d := draftRecord{projectName: proj.Member, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
+	d := draftRecord{projectName: proj.ProjectName, plan: StoredPlan{Tree: r.commit.Tree, Status: string(planning.PlanStatus(set)), Document: set.Document, Shown: set.Shown()}}
 	err = d.noteFailures(set)
 	return d, err
 }

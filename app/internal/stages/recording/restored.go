@@ -40,7 +40,7 @@ func (r *recording) addRestoredAuthors(ctx context.Context, snap *ledger.Snapsho
 	if err != nil {
 		return err
 	}
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		for _, c := range commits {
 			m, err := repository.ReadMerge(snap, project.LedgerPrefix(projectName), r.policy.Env.Name, c.SHA)
 			if err != nil {

@@ -26,7 +26,7 @@ func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger
 	if err != nil || revert.Commit == "" {
 		return nil, err
 	}
-	revs := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown)
+	revs := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Project, q.Plan.Shown)
 	now, err := revs.At(ctx, revert.Commit)
 	if err != nil {
 		return nil, err

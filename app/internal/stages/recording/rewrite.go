@@ -83,12 +83,12 @@ func (r *restart) read(ctx context.Context) (err error) {
 }
 
 func (r *restart) mainline() repository.Mainline {
-	return repository.MainlineOf(r.site, r.snap, r.env, repository.MembersOf(r.bound)...)
+	return repository.MainlineOf(r.site, r.snap, r.env, repository.ProjectsOf(r.bound)...)
 }
 
 // records returns the environment's records in each project.
 func (r *restart) records(snap *ledger.Snapshot) (all []rootstate.Env) {
-	for _, projectName := range repository.MembersOf(r.bound) {
+	for _, projectName := range repository.ProjectsOf(r.bound) {
 		env, _ := repository.ReadEnv(snap, project.LedgerPrefix(projectName), r.env) // an apply reports an invalid record
 		all = append(all, env)
 	}
@@ -147,7 +147,7 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 
 // knows reports whether the environment has recorded or applied a commit.
 func (r *restart) knows(commit string) (bool, error) {
-	for _, projectName := range repository.MembersOf(r.bound) {
+	for _, projectName := range repository.ProjectsOf(r.bound) {
 		applies, err := repository.ReadApplies(r.snap, project.LedgerPrefix(projectName), r.env, commit)
 		if err != nil || len(applies) > 0 {
 			return err == nil, err
@@ -163,7 +163,7 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 	if !slices.ContainsFunc(r.records(snap), func(env rootstate.Env) bool { return env.Missing(line) == r.missing }) {
 		return nil, nil
 	}
-	for _, projectName := range repository.MembersOf(r.bound) {
+	for _, projectName := range repository.ProjectsOf(r.bound) {
 		prefix := project.LedgerPrefix(projectName)
 		own, err := repository.EnvUpdate(prefix, r.env, func(snap *ledger.Snapshot, env *rootstate.Env) (_ []ledger.File, err error) {
 			rewrite.Rules, err = rulesBefore(snap, prefix, *env)
@@ -209,7 +209,7 @@ func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]str
 
 // rewriteOf returns the rewrite that an environment has not finished applying, or nil. All workspace projects share it.
 func rewriteOf(snap *ledger.Snapshot, b repository.Bound, env string) *record.Rewrite {
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		records, _ := repository.ReadStates(snap, project.LedgerPrefix(projectName), env) // an apply reports an invalid record
 		if r := records.States.Rewrite; r != nil {
 			return r
@@ -220,7 +220,7 @@ func rewriteOf(snap *ledger.Snapshot, b repository.Bound, env string) *record.Re
 
 // draftRewrite drafts the records of a rewrite's first landing. They have no plan, so they may concern every root.
 func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, reviewed bool) error {
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		r.drafts = append(r.drafts, draftRecord{projectName: projectName, plan: StoredPlan{Status: string(report.Planned)}})
 	}
 	if r.rewrite.Pushed == "" || !reviewed {

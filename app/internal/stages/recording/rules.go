@@ -47,7 +47,7 @@ func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gu
 func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, error) {
 	snap, err := r.in.Site.Snapshot(ctx)
 	p := r.policy
-	for _, projectName := range repository.MembersOf(b) {
+	for _, projectName := range repository.ProjectsOf(b) {
 		if err == nil {
 			p, err = guards.InForce(ctx, r.in.Site, snap, p, projectName)
 		}
@@ -87,7 +87,7 @@ func approvesRules(m record.Merge) bool {
 // approve a change to them. For the branch's tip, it also returns the ledger files that store those settings and its
 // own.
 func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (held []string, stored []ledger.File, _ error) {
-	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Member)
+	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Project)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,7 +102,7 @@ func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m reco
 }
 
 func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge, rules repository.Rules, merged project.RuleSet) ([]string, error) {
-	if err := planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Member, rules.Rulebook, merged); err != nil {
+	if err := planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Project, rules.Rulebook, merged); err != nil {
 		return nil, err
 	}
 	_, held := rules.Changes(merged)
@@ -118,7 +118,7 @@ func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, 
 
 // RulesMoved reports whether a plan was checked against other policies and owner rules than the environment has now.
 func RulesMoved(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (bool, error) {
-	rules, err := repository.ReadRules(ctx, q.Site, snap, q.Policy.Env, q.Member)
+	rules, err := repository.ReadRules(ctx, q.Site, snap, q.Policy.Env, q.Project)
 	return err == nil && rules.Key() != planning.OriginOf(q.Plan.Shown).Rules, err
 }
 

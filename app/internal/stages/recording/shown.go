@@ -21,7 +21,7 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	if err != nil {
 		return nil, err
 	}
-	posted, err := NoteAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Member)
+	posted, err := NoteAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Project)
 	shown := note.ParseShown(posted.Body)
 	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
 		return shown, err

@@ -107,7 +107,7 @@ func (r *recording) asStored(ctx context.Context, records []record.Merge) ([]rec
 	snap, err := r.in.Site.Ledger.Offline(ctx)
 	for i := 0; i < len(records) && err == nil; i++ {
 		var stored *record.Merge
-		stored, err = repository.ReadMerge(snap, project.LedgerPrefix(records[i].Member), records[i].Env, records[i].Commit)
+		stored, err = repository.ReadMerge(snap, project.LedgerPrefix(records[i].Project), records[i].Env, records[i].Commit)
 		if stored != nil && stored.Approved == nil && records[i].Approved != nil {
 			records[i] = *stored
 		}
@@ -127,11 +127,11 @@ func (r *recording) replaces(earlier record.Merge, d draftRecord) bool {
 
 // files returns the ledger file of a record, followed by those for the earlier commits of its merge.
 func (r *recording) files(m record.Merge) []ledger.File {
-	prefix := project.LedgerPrefix(m.Member)
+	prefix := project.LedgerPrefix(m.Project)
 	files := []ledger.File{{Path: record.MergePath(prefix, m.Env, m.Commit), Content: m.JSON()}}
 	for _, c := range r.rebased {
 		part := record.Merge{
-			Commit: c.SHA, Base: c.Parent, PartOf: m.Commit, Env: m.Env, Member: m.Member, Gate: m.Gate, Status: string(report.Nothing),
+			Commit: c.SHA, Base: c.Parent, PartOf: m.Commit, Env: m.Env, Project: m.Project, Gate: m.Gate, Status: string(report.Nothing),
 			Approval: record.Approval{Status: "pending"}, Authors: m.Authors, MergedBy: m.MergedBy, Timestamp: m.Timestamp, HeldRules: m.HeldRules,
 		}
 		files = append(files, ledger.File{Path: record.MergePath(prefix, m.Env, c.SHA), Content: part.JSON()})
@@ -147,7 +147,7 @@ func (r *recording) question(d draftRecord) PullQuestion {
 		rule = nil
 	}
 	return PullQuestion{
-		Site: r.in.Site, Policy: r.policy, Member: d.projectName, Number: r.change.Number,
+		Site: r.in.Site, Policy: r.policy, Project: d.projectName, Number: r.change.Number,
 		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
 	}
 }
@@ -155,7 +155,7 @@ func (r *recording) question(d draftRecord) PullQuestion {
 // record returns one project's record, and the approved plan if the ledger lacks it.
 func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRecord, earlier *record.Merge) (record.Merge, []ledger.File, error) {
 	m := record.Merge{
-		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Member: d.projectName,
+		Commit: r.commit.SHA, Base: r.base(), Env: r.policy.Env.Name, Project: d.projectName,
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
 		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
@@ -269,7 +269,7 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	defer os.RemoveAll(dir)
 	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
 		Site: site, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
-		Env: r.policy.Env.Name, Member: d.projectName, RootOnly: true, Dir: dir, Progress: r.in.Progress,
+		Env: r.policy.Env.Name, Project: d.projectName, RootOnly: true, Dir: dir, Progress: r.in.Progress,
 	})
 	if err != nil || len(plans) == 0 || plans[0].Set == nil {
 		return StoredPlan{}, err

@@ -17,10 +17,10 @@ import (
 // Memo is stored in a group's journal, so that recovery needs no other record of the run.
 type Memo struct {
 	// Repo and Env are where a server applied it.
-	Repo   string `json:"repo,omitempty"`
-	Env    string `json:"env,omitempty"`
-	Member string `json:"member,omitempty"` // the workspace project
-	Commit string `json:"commit"`
+	Repo    string `json:"repo,omitempty"`
+	Env     string `json:"env,omitempty"`
+	Project string `json:"member,omitempty"`
+	Commit  string `json:"commit"`
 	// Head and Base are the merged commits of a pull request environment.
 	Head string              `json:"head,omitempty"`
 	Base string              `json:"base,omitempty"`
@@ -42,7 +42,7 @@ func memoOf(u engine.UnendedGroup) (memo Memo, err error) {
 // apply starts until they have their states, and stores memo in the journal.
 func Track(ctx context.Context, session *planning.Session, memo Memo, token string, t *engine.GroupTarget) (err error) {
 	in, g := session.Input(), memo.Plan
-	at := guards.StateLocksOf(session.Stage, in.Site, in.Project.Member, in.Env.Name)
+	at := guards.StateLocksOf(session.Stage, in.Site, in.Project.ProjectName, in.Env.Name)
 	ctx = context.WithoutCancel(ctx)
 	t.Begun = func(journal string) error {
 		machine, err := os.Hostname()

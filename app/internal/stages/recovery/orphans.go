@@ -14,9 +14,9 @@ import (
 
 // LeftGroup identifies where an interrupted group was applied.
 type LeftGroup struct {
-	Repo   string // its key
-	Env    string
-	Member string // the workspace project
+	Repo    string // its key
+	Env     string
+	Project string
 
 	commit string
 }
@@ -28,13 +28,13 @@ func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 	if err != nil {
 		return LeftGroup{}, false
 	}
-	return LeftGroup{memo.Repo, memo.Env, memo.Member, memo.Commit}, memo.Repo != "" && memo.Env != ""
+	return LeftGroup{memo.Repo, memo.Env, memo.Project, memo.Commit}, memo.Repo != "" && memo.Env != ""
 }
 
 // RecoverOrphans recovers an environment's local journals without a run. It returns *lease.Held if
 // the environment is busy.
 func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site, left LeftGroup, dir string) error {
-	return st.WithLease(ctx, site, left.Env, left.Member, func(*lease.Lease) error {
+	return st.WithLease(ctx, site, left.Env, left.Project, func(*lease.Lease) error {
 		declaration, err := site.Declaration(ctx, left.commit)
 		if err != nil {
 			return err
@@ -43,7 +43,7 @@ func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if err != nil {
 			return err
 		}
-		session, err := planning.SessionAt(ctx, st, left.commit, left.Member, "tree", planning.PlanInput{Site: site, Env: policy.Env, RunDir: dir})
+		session, err := planning.SessionAt(ctx, st, left.commit, left.Project, "tree", planning.PlanInput{Site: site, Env: policy.Env, RunDir: dir})
 		if err != nil {
 			return err
 		}

@@ -73,7 +73,7 @@ func (r Recovery) start(ctx context.Context) (*recoverer, error) {
 }
 
 func (e *recoverer) at() guards.StateLocks {
-	return guards.StateLocksOf(e.Stage, e.in.Site, e.in.Project.Member, e.in.Env.Name)
+	return guards.StateLocksOf(e.Stage, e.in.Site, e.in.Project.ProjectName, e.in.Env.Name)
 }
 
 func (e *recoverer) recoverAll(ctx context.Context, run string) (guards.Locked, error) {
@@ -139,7 +139,7 @@ func (e *recoverer) wasUnlocked(u engine.UnendedGroup) bool {
 	if err != nil {
 		return slices.ContainsFunc(e.locks.Released, func(r record.ReleasedGroup) bool { return namesJournal(r.OpenGroup, u.Journal) })
 	}
-	return memo.Member == e.in.Project.Member && e.locks.WasReleased(memo.Plan.LockID())
+	return memo.Project == e.in.Project.ProjectName && e.locks.WasReleased(memo.Plan.LockID())
 }
 
 // namesJournal reports whether a lock names this journal.
@@ -174,7 +174,7 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			}
 			continue
 		}
-		if memo.Member != e.in.Project.Member || e.ofOthers(memo.Plan.Members) {
+		if memo.Project != e.in.Project.ProjectName || e.ofOthers(memo.Plan.Members) {
 			continue // it belongs to another project, or to a running apply
 		}
 		if e.DryRun {
@@ -200,7 +200,7 @@ func (e *recoverer) reopen(ctx context.Context, memo Memo) (*planning.Session, e
 	if e.Reopen != nil {
 		return e.Reopen(ctx, memo)
 	}
-	return planning.SessionAt(ctx, e.Stage, memo.Commit, memo.Member, "group-"+e.NewID(), planning.PlanInput{Site: e.in.Site, Env: e.in.Env, RunDir: e.in.RunDir})
+	return planning.SessionAt(ctx, e.Stage, memo.Commit, memo.Project, "group-"+e.NewID(), planning.PlanInput{Site: e.in.Site, Env: e.in.Env, RunDir: e.in.RunDir})
 }
 
 // recoverGroup recovers one group, in a checkout of the commit that was applied.

@@ -103,17 +103,17 @@ func (e Env) freezable(ctx context.Context, roots []string) (map[string][]rootst
 	return known, e.checkRoots(roots, names)
 }
 
-func (e Env) declared(ctx context.Context, member string) ([]rootstate.Identity, error) {
-	return e.identities(ctx, e.tip, member)
+func (e Env) declared(ctx context.Context, projectName string) ([]rootstate.Identity, error) {
+	return e.identities(ctx, e.tip, projectName)
 }
 
 // frozen returns the roots that a freeze names, so that one can be unfrozen after it was deleted.
-func (e Env) frozen(ctx context.Context, member string) (roots []rootstate.Identity, _ error) {
+func (e Env) frozen(ctx context.Context, projectName string) (roots []rootstate.Identity, _ error) {
 	snap, err := e.site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	env, err := repository.ReadHolds(snap, project.LedgerPrefix(member), e.Name)
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(projectName), e.Name)
 	for _, hold := range env.Holds.Freezes() {
 		for _, name := range hold.Members {
 			roots = append(roots, rootstate.Identity{Name: name, Component: "frozen " + name, State: hold.States[name]})
@@ -124,24 +124,24 @@ func (e Env) frozen(ctx context.Context, member string) (roots []rootstate.Ident
 
 // deployed returns the roots of the commits that the environment has deployed or started to, which include
 // those that wait to be destroyed or renamed.
-func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Identity, _ error) {
-	env, err := repository.EnvOf(ctx, e.site, member, e.Name)
+func (e Env) deployed(ctx context.Context, projectName string) (roots []rootstate.Identity, _ error) {
+	env, err := repository.EnvOf(ctx, e.site, projectName, e.Name)
 	if err != nil {
 		return nil, err
 	}
 	if env.Base() == "" { // the first apply has yet to choose its base
 		snap, snapErr := e.site.Snapshot(ctx)
-		line, lineErr := repository.MainlineOf(e.site, snap, e.Name, member).Walk(ctx, e.tip, git.Walk{})
+		line, lineErr := repository.MainlineOf(e.site, snap, e.Name, projectName).Walk(ctx, e.tip, git.Walk{})
 		if err := errors.Join(snapErr, lineErr); err != nil {
 			return nil, err
 		}
-		env.First, err = history.In(snap, project.LedgerPrefix(member), e.Name).RecordedFrom(line)
+		env.First, err = history.In(snap, project.LedgerPrefix(projectName), e.Name).RecordedFrom(line)
 		if err != nil {
 			return nil, err
 		}
 	}
 	for _, commit := range lists.Without(env.Deployments(), []string{"", e.tip}) {
-		found, err := e.identities(ctx, commit, member)
+		found, err := e.identities(ctx, commit, projectName)
 		if err != nil && repository.ForUser(err) == nil {
 			return nil, err
 		}
@@ -153,7 +153,7 @@ func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Ide
 	return roots, nil
 }
 
-func (e Env) describe(member string, hold record.Hold, quote func(string) string) string {
+func (e Env) describe(projectName string, hold record.Hold, quote func(string) string) string {
 	names := func(roots []string) string {
 		quoted := make([]string, len(roots))
 		for i, root := range roots {
@@ -168,8 +168,8 @@ func (e Env) describe(member string, hold record.Hold, quote func(string) string
 	if len(hold.Except) > 0 {
 		what += " except " + names(hold.Except)
 	}
-	if member != "" {
-		where += " of " + quote(member)
+	if projectName != "" {
+		where += " of " + quote(projectName)
 	}
 	since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
 	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(e.site.Repo.Instance.ShortName(hold.By)), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))

@@ -71,7 +71,7 @@ func (e *Env) bind(ctx context.Context, branch, name string) error {
 	}
 	for _, env := range e.bound.EnvsOf(branch, e.st.DefaultEnv) {
 		if env.Name == name {
-			e.Env, e.Projects = env, repository.MembersOf(e.bound)
+			e.Env, e.Projects = env, repository.ProjectsOf(e.bound)
 			return nil
 		}
 	}
@@ -79,7 +79,7 @@ func (e *Env) bind(ctx context.Context, branch, name string) error {
 }
 
 // sessionAt opens a project as a commit declares it. env is used if that commit lacks the environment.
-func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, commit, member, dir string) (*planning.Session, error) {
+func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, commit, projectName, dir string) (*planning.Session, error) {
 	d, err := site.Declaration(ctx, commit)
 	if err != nil {
 		return nil, err
@@ -88,11 +88,11 @@ func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env 
 	if i := slices.IndexFunc(in.Envs, func(e project.Env) bool { return e.Name == env.Name }); i >= 0 {
 		in.Env = in.Envs[i]
 	}
-	return planning.SessionAt(ctx, st, commit, member, "tree-"+member, in)
+	return planning.SessionAt(ctx, st, commit, projectName, "tree-"+projectName, in)
 }
 
 // identities returns the roots and other steps that a project has at a commit.
-func (e Env) identities(ctx context.Context, commit, member string) ([]rootstate.Identity, error) {
+func (e Env) identities(ctx context.Context, commit, projectName string) ([]rootstate.Identity, error) {
 	if e.st.Dir != "" {
 		if err := repository.MakeDir(e.st.Dir); err != nil {
 			return nil, err
@@ -103,7 +103,7 @@ func (e Env) identities(ctx context.Context, commit, member string) ([]rootstate
 		return nil, err
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	session, err := sessionAt(ctx, e.st, e.site, e.Env, commit, member, dir)
+	session, err := sessionAt(ctx, e.st, e.site, e.Env, commit, projectName, dir)
 	if err != nil {
 		return nil, err
 	}
@@ -117,8 +117,8 @@ func namesOf(roots []rootstate.Identity) (names []string) {
 	return names
 }
 
-func (e Env) checkRoots(roots []string, members map[string][]string) error {
-	valid := slices.Concat(slices.Collect(maps.Values(members))...)
+func (e Env) checkRoots(roots []string, rootsByProject map[string][]string) error {
+	valid := slices.Concat(slices.Collect(maps.Values(rootsByProject))...)
 	for _, root := range roots {
 		if !slices.Contains(valid, root) {
 			return repository.Refusef("%s has no root %q; use one of: %s", e.Name, root, listed(valid))

@@ -11,23 +11,23 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ProjectOf returns the workspace member that has a root. member may be "", and "." names the root project.
-func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error) {
-	members := map[string][]string{}
+// ProjectOf returns the workspace project that has a root. projectName may be "", and "." names the root project.
+func (e Env) ProjectOf(ctx context.Context, root, projectName string) (string, error) {
+	rootsByProject := map[string][]string{}
 	for _, p := range e.Projects {
 		roots, err := e.identities(ctx, e.tip, p)
 		if err != nil {
 			return "", err
 		}
-		members[p] = namesOf(roots)
+		rootsByProject[p] = namesOf(roots)
 	}
-	if err := e.checkRoots([]string{root}, members); err != nil {
+	if err := e.checkRoots([]string{root}, rootsByProject); err != nil {
 		return "", err
 	}
 	var names, chosen []string
 	for _, p := range e.Projects {
-		if name := cmp.Or(p, "."); slices.Contains(members[p], root) {
-			if names = append(names, name); member == "" || member == name {
+		if name := cmp.Or(p, "."); slices.Contains(rootsByProject[p], root) {
+			if names = append(names, name); projectName == "" || projectName == name {
 				chosen = append(chosen, p)
 			}
 		}
@@ -39,9 +39,9 @@ func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error)
 }
 
 // Request stores a repair for the next apply job, once for each line of a comment.
-func (e Env) Request(ctx context.Context, member string, r record.Repair, by record.Account) error {
+func (e Env) Request(ctx context.Context, projectName string, r record.Repair, by record.Account) error {
 	defer repository.SetSnapshot(e.site, nil)
-	prefix := project.LedgerPrefix(member)
+	prefix := project.LedgerPrefix(projectName)
 	return repository.Pushed(e.site.Ledger.Update(ctx, "Repair requested", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		all, err := repository.ReadRepairs(snap, prefix)
 		if err != nil || slices.ContainsFunc(all, func(other record.Repair) bool { return other.Comment == r.Comment }) {

@@ -23,16 +23,16 @@ import (
 )
 
 // Due returns the oldest repair that a run could advance, or nil. Its Seen identifies the reason.
-func Due(ctx context.Context, client *repository.Client, member, env string, now time.Time) (*record.Repair, error) {
+func Due(ctx context.Context, client *repository.Client, projectName, env string, now time.Time) (*record.Repair, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	prefix := project.LedgerPrefix(member)
+	prefix := project.LedgerPrefix(projectName)
 	open, err := repository.OpenRepairs(snap, prefix, env)
 	for _, r := range open {
 		records, envErr := repository.ReadHolds(snap, prefix, env)
-		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, member))
+		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, projectName))
 		if err := errors.Join(envErr, err); err != nil {
 			return nil, err
 		}
@@ -69,13 +69,13 @@ type Result struct {
 // Next runs the oldest repair that is due, under the environment's lease, or returns nil. Any failure
 // ends the repair, so that it is never repeated and never delays the apply of a merge.
 func Next(ctx context.Context, st *stage.Stage, in applying.ApplyInput) (result *Result, _ error) {
-	if due, err := Due(ctx, in.Site, in.Member, in.Env, st.Now()); err != nil || due == nil {
+	if due, err := Due(ctx, in.Site, in.Project, in.Env, st.Now()); err != nil || due == nil {
 		return nil, err
 	}
 	in.Journal = noJournal{}
-	err := st.WithLease(ctx, in.Site, in.Env, in.Member, func(held *lease.Lease) error {
+	err := st.WithLease(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
 		repository.SetSnapshot(in.Site, nil)
-		due, err := Due(ctx, in.Site, in.Member, in.Env, st.Now())
+		due, err := Due(ctx, in.Site, in.Project, in.Env, st.Now())
 		if err != nil || due == nil {
 			return err
 		}
@@ -106,7 +106,7 @@ type runner struct {
 func (r *runner) store(ctx context.Context) error {
 	defer repository.SetSnapshot(r.in.Site, nil)
 	return repository.Pushed(r.in.Site.Ledger.Update(ctx, "Repair", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		return repository.RepairFiles(snap, project.LedgerPrefix(r.in.Member), r.Repair)
+		return repository.RepairFiles(snap, project.LedgerPrefix(r.in.Project), r.Repair)
 	}))
 }
 
@@ -180,8 +180,8 @@ func (r *runner) addGates(a *applying.Apply) {
 // applied or started to apply.
 func (r *runner) releaseLock(ctx context.Context) error {
 	in := r.in
-	env, envErr := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
-	line, err := repository.MainlineOf(in.Site, nil, in.Env, in.Member).Of(ctx, in.Branch)
+	env, envErr := repository.EnvOf(ctx, in.Site, in.Project, in.Env)
+	line, err := repository.MainlineOf(in.Site, nil, in.Env, in.Project).Of(ctx, in.Branch)
 	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (r *runner) releaseLock(ctx context.Context) error {
 			return err
 		}
 	}
-	session, err := sessionAt(ctx, r.st, in.Site, project.Env{Name: in.Env}, commit, in.Member, in.Dir)
+	session, err := sessionAt(ctx, r.st, in.Site, project.Env{Name: in.Env}, commit, in.Project, in.Dir)
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func ShutGates(a *applying.Apply) (all []Shut) {
 		}
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
 		all = append(all, Shut{Set: g.Plan, GateAnswer: guards.WithPlan(guards.GateAnswer{
-			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
+			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Project: a.Project, Digest: g.Digest, Reason: reason, Code: g.Code,
 			Sources: g.Plan.Side().Hash(), SignFlags: guards.SignFlags(a.ApprovalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
 		}, g.Plan.Side())})
 	}

@@ -21,7 +21,7 @@ import (
 type History struct {
 	Site     *repository.Site
 	Checkout *repository.Checkout // the commit that is planned
-	Member   string               // the workspace project
+	Project  string
 	Env      string
 	// Base is the commit to assume as deployed if the ledger has none.
 	Base string
@@ -58,7 +58,7 @@ func (h *History) SinceApplied(ctx context.Context, snap *ledger.Snapshot, env, 
 }
 
 func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied, base string) (commit string, files []string, err error) {
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(h.Member), env)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(h.Project), env)
 	if err != nil {
 		return "", nil, err
 	}
@@ -87,7 +87,7 @@ func (h *History) lineSince(ctx context.Context, commit string) ([]git.Commit, *
 	if err != nil {
 		return nil, nil, err
 	}
-	line, err := repository.MainlineOf(h.Site, snap, h.Env, h.Member).Walk(ctx, cmp.Or(h.Onto, h.Checkout.Commit), git.Walk{Stop: commit})
+	line, err := repository.MainlineOf(h.Site, snap, h.Env, h.Project).Walk(ctx, cmp.Or(h.Onto, h.Checkout.Commit), git.Walk{Stop: commit})
 	return line, snap, err
 }
 
@@ -148,7 +148,7 @@ func (h *History) LandingsSince(ctx context.Context, commit string) (all []Landi
 	if err != nil {
 		return nil, err
 	}
-	landings, err := history.In(snap, project.LedgerPrefix(h.Member), h.Env).Landings(line)
+	landings, err := history.In(snap, project.LedgerPrefix(h.Project), h.Env).Landings(line)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func (h *History) Progress(ctx context.Context) (Progress, error) {
 	if err != nil {
 		return Progress{}, err
 	}
-	env, err := repository.ReadEnv(snap, project.LedgerPrefix(h.Member), h.Env)
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(h.Project), h.Env)
 	if err != nil {
 		return Progress{}, err
 	}

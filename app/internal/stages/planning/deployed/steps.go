@@ -46,7 +46,7 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	if err != nil {
 		return past, nil, err
 	}
-	env, err := repository.ReadEnv(snap, project.LedgerPrefix(h.Member), h.Env)
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(h.Project), h.Env)
 	if err != nil || !h.TracksStates() {
 		return Progress{Roots: env.Commits(), steps: env.States.Steps}, nil, err
 	}

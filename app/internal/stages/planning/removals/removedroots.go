@@ -170,14 +170,14 @@ func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail,
 // certain, it returns a new root that may have it.
 func (f *finder) successorElsewhere(before *scanning.Scan, name string) (root string, certain bool, err error) {
 	for _, p := range f.scope.Checkout.Workspace.Projects {
-		if p.Member == f.scope.Project.Member {
+		if p.ProjectName == f.scope.Project.ProjectName {
 			continue
 		}
 		other, err := f.scope.Scanner.Scan(f.scope.Checkout, p)
 		if err != nil || other.HasState(before.StateOf(name)) {
 			return "", true, err
 		}
-		then, _ := repository.FindProject(before.Checkout.Workspace, p.Member) // the project may not have existed then
+		then, _ := repository.FindProject(before.Checkout.Workspace, p.ProjectName) // the project may not have existed then
 		for _, candidate := range lists.Without(slices.Sorted(maps.Keys(p.Roots)), slices.Collect(maps.Keys(then.Roots))) {
 			if other.Roots[candidate].State.MayBe(before.Roots[name].State) {
 				root = candidate

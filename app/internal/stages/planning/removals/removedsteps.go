@@ -26,13 +26,13 @@ type LeftStep struct {
 // droppedSteps returns the steps without a Terraform state that the environment had at an earlier commit, and no longer
 // has.
 func (f *finder) droppedSteps(before *scanning.Scan) (dropped []scanning.PlacedStep) {
-	then := scanning.StepsAt(before.Checkout, f.scope.Project.Member, f.scope.Env)
-	now := scanning.StepsAt(f.scope.Checkout, f.scope.Project.Member, f.scope.Env)
+	then := scanning.StepsAt(before.Checkout, f.scope.Project.ProjectName, f.scope.Env)
+	now := scanning.StepsAt(f.scope.Checkout, f.scope.Project.ProjectName, f.scope.Env)
 	_, hasEnv := scanning.EnvAt(f.scope.Checkout, f.scope.Env)
 	for _, name := range slices.Sorted(maps.Keys(then)) {
 		_, stays := then[name].FindIn(now)
 		if !hasEnv { // the environment may only have been renamed
-			stays = scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.Member, then[name].Ref)
+			stays = scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.ProjectName, then[name].Ref)
 		}
 		if !stays {
 			dropped = append(dropped, then[name])
@@ -91,7 +91,7 @@ func (f *finder) followStep(ctx context.Context, before *scanning.Scan, step sca
 		} else if at == nil {
 			continue
 		}
-		same, found := step.FindIn(scanning.StepsAt(at.Checkout, f.scope.Project.Member, f.scope.Env))
+		same, found := step.FindIn(scanning.StepsAt(at.Checkout, f.scope.Project.ProjectName, f.scope.Env))
 		if !found {
 			t.gone = true
 			t.abandoned = t.abandoned || at.Project.Abandons(t.name)
@@ -140,7 +140,7 @@ func (f *finder) removeStep(ctx context.Context, before *scanning.Scan, at scann
 
 // whyStepStays returns why the resources of a removed step stay in place, or "" if they are to be destroyed.
 func (f *finder) whyStepStays(t trail, last scanning.PlacedStep) string {
-	if scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.Member, last.Ref) {
+	if scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.ProjectName, last.Ref) {
 		return "is no longer in environment " + f.scope.Env.Name
 	}
 	hasName := func(c *project.Component) bool {

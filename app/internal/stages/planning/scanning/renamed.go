@@ -48,8 +48,8 @@ func (sc *Scanner) renameSteps(ctx context.Context, renamed map[string]string, b
 	if len(after.Steps) == 0 {
 		return nil
 	}
-	then := StepsAt(before.Checkout, after.Project.Member, env)
-	now := StepsAt(after.Checkout, after.Project.Member, env)
+	then := StepsAt(before.Checkout, after.Project.ProjectName, env)
+	now := StepsAt(after.Checkout, after.Project.ProjectName, env)
 	maps.DeleteFunc(now, func(name string, _ PlacedStep) bool { return then[name].Component != nil })
 	maps.DeleteFunc(then, func(name string, _ PlacedStep) bool {
 		_, stays := after.Member(name)

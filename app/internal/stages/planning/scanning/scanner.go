@@ -21,9 +21,8 @@ type Scanner struct {
 	Env   project.Env
 	Kinds kinds.Registry
 
-	Site *repository.Site
-	// Member names the workspace project.
-	Member string
+	Site    *repository.Site
+	Project string
 	// Checkout is the commit that is planned. It may be nil, except for AtIfChanged.
 	Checkout *repository.Checkout
 	// RunDir receives the temporary checkouts of other commits.
@@ -152,7 +151,7 @@ func (sc *Scanner) WithCommit(ctx context.Context, commit string, use func(*Scan
 	checkout, release, err := repository.BorrowBeside(ctx, sc.Site, sc.Checkout, commit, filepath.Join(dir, "tree"))
 	if err == nil {
 		defer release()
-		p, err = repository.FindProject(checkout.Workspace, sc.Member)
+		p, err = repository.FindProject(checkout.Workspace, sc.Project)
 	}
 	if repository.ForUser(err) != nil {
 		return use(nil)

@@ -34,7 +34,7 @@ func (s *Scan) AccountsFor() func(dir string) bool {
 	w := s.Checkout.Workspace
 	used := s.UsedDirs()
 	return func(dir string) bool {
-		owner, _ := w.Declaration.MemberOf(dir)
+		owner, _ := w.Declaration.ProjectOf(dir)
 		inOtherProject := owner.Dir != "" && owner.Dir != s.Project.Dir
 		inOther := slices.ContainsFunc(w.Others, func(other string) bool { return strings.HasPrefix(dir+"/", other+"/") })
 		return used[dir] || s.Project.Excludes(dir) || inOther || inOtherProject

@@ -24,7 +24,7 @@ func (s *Scope) AwaitedStates() map[string]string {
 // apply the commit that moves a state to it before the former owner has approved the move, and that does not make it
 // the owner.
 func (s *Scope) withoutAwaited(ctx context.Context, snap *ledger.Snapshot, env string, before *scanning.Scan, components []*project.Component) ([]*project.Component, error) {
-	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), env)
+	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.ProjectName), env)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (s *Scope) stillHas(ctx context.Context, snap *ledger.Snapshot, env, root s
 	if !slices.ContainsFunc(s.Envs, func(e project.Env) bool { return e.Name == env }) {
 		return false, nil
 	}
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), env)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.ProjectName), env)
 	if err != nil {
 		return false, err
 	}

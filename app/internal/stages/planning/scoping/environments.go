@@ -128,11 +128,11 @@ func (s *Scope) findMoves(ctx context.Context) error {
 		if !s.OnBranch(owner) {
 			continue
 		}
-		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), owner.Name)
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.ProjectName), owner.Name)
 		if err != nil {
 			return err
 		}
-		states, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), owner.Name)
+		states, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.ProjectName), owner.Name)
 		if err != nil {
 			return err
 		}

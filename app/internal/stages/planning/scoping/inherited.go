@@ -25,7 +25,7 @@ func (s *Scope) findInherited(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	names, err := repository.DeployedEnvs(snap, project.LedgerPrefix(s.Project.Member))
+	names, err := repository.DeployedEnvs(snap, project.LedgerPrefix(s.Project.ProjectName))
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s *Scope) declaresHere(envs []project.Env, name string) bool {
 // environment has never applied.
 func (s *Scope) inheritFrom(ctx context.Context, snap *ledger.Snapshot, former string, applied bool) error {
 	gained := s.StatesIn(s.Env)
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), former)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.ProjectName), former)
 	if err == nil && applied {
 		if err := s.dropOwned(ctx, snap, records, gained); err != nil || len(gained) == 0 {
 			return err
@@ -142,7 +142,7 @@ func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, ap
 // dropOwned deletes from states those that this environment has applied since the former environment was removed. Their
 // move must have been approved already.
 func (s *Scope) dropOwned(ctx context.Context, snap *ledger.Snapshot, former rootstate.Env, states map[scanning.StateID]*project.Component) error {
-	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), s.Env.Name)
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.ProjectName), s.Env.Name)
 	if err != nil {
 		return err
 	}

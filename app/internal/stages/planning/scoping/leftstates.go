@@ -36,7 +36,7 @@ func (s *Scope) findMovesOfUndeclared(owner string, states map[string]record.Lef
 // inheritUndeclared inherits the gained states that a former environment still owned, although its root rules had stopped
 // declaring them.
 func (s *Scope) inheritUndeclared(ctx context.Context, snap *ledger.Snapshot, former string, gained map[scanning.StateID]*project.Component) error {
-	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), former)
+	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.ProjectName), former)
 	for state, c := range gained {
 		left, found := records.States.Left[state.Hash()]
 		if found && err == nil && !s.Project.Abandons(left.Root) {

@@ -100,13 +100,13 @@ type Scope struct {
 
 // New scans a project, assigns its components to environments, and infers their dependencies.
 func New(ctx context.Context, in Input) (*Scope, error) {
-	scanner := &scanning.Scanner{Env: in.Env, Kinds: in.Kinds, Site: in.Site, Member: in.Project.Member, Checkout: in.Checkout, RunDir: in.RunDir}
+	scanner := &scanning.Scanner{Env: in.Env, Kinds: in.Kinds, Site: in.Site, Project: in.Project.ProjectName, Checkout: in.Checkout, RunDir: in.RunDir}
 	found, err := scanner.Scan(in.Checkout, in.Project)
 	if err != nil {
 		return nil, err
 	}
 	history := &deployed.History{
-		Site: in.Site, Checkout: in.Checkout, Member: in.Project.Member, Env: in.Env.Name,
+		Site: in.Site, Checkout: in.Checkout, Project: in.Project.ProjectName, Env: in.Env.Name,
 		Base: in.Base, Onto: in.Onto, States: in.States, Ahead: in.Ahead, Tried: in.Tried,
 		RunDir: in.RunDir, NewID: in.NewID,
 	}
@@ -216,7 +216,7 @@ func (s *Scope) At(ctx context.Context, before *scanning.Scan) (_ *Scope, err er
 	if err != nil {
 		return nil, err
 	}
-	in.Project, err = repository.FindProject(in.Checkout.Workspace, s.Project.Member)
+	in.Project, err = repository.FindProject(in.Checkout.Workspace, s.Project.ProjectName)
 	if err != nil {
 		return nil, err
 	}

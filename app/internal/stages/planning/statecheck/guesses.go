@@ -41,7 +41,7 @@ func hasApplied(ctx context.Context, s *scoping.Scope, root string) (bool, error
 	if err != nil {
 		return false, err
 	}
-	env, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), s.Env.Name)
+	env, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.ProjectName), s.Env.Name)
 	return env.States.Roots[root].Resources > 0, err
 }
 

@@ -93,7 +93,7 @@ func (c *checker) refuseReadElsewhere(ctx context.Context, name string, r *scopi
 		if err != nil {
 			return err
 		}
-		records, err := repository.ReadEnv(snap, project.LedgerPrefix(c.scope.Project.Member), env.Name)
+		records, err := repository.ReadEnv(snap, project.LedgerPrefix(c.scope.Project.ProjectName), env.Name)
 		if err != nil {
 			return err
 		}

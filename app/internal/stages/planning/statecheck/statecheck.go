@@ -196,7 +196,7 @@ func (c *checker) recorded(ctx context.Context) (record.States, error) {
 		if err != nil {
 			return record.States{}, err
 		}
-		env, err := repository.ReadStates(snap, project.LedgerPrefix(c.scope.Project.Member), c.scope.Env.Name)
+		env, err := repository.ReadStates(snap, project.LedgerPrefix(c.scope.Project.ProjectName), c.scope.Env.Name)
 		return env.States, err
 	}
 	if len(empty) > 0 {
