@@ -82,8 +82,8 @@ func TestWhatIsServedFollowsTheForgeAndTheSettings(t *testing.T) {
 			s = serve("acme/infra, acme/gone, labs/*", "submoduleRepositories: [acme/old, acme/old.git]\ncredentials: [{repository: acme/infra, env: Prod}, "+
 				fmt.Sprintf("{repository: acme/infra, env: prod, name: data, roots: [db, envs/db], owners: ['%s@%s:lead']}]\n", key, host))
 			sweep(s, "0 matched, shows infra, opens infra")
-			site := forgetest.Must(s.Open(t.Context(), s.reached()[0].Key))
-			forgetest.Must(site.TipOf(t.Context(), "main"))
+			client := forgetest.Must(s.Open(t.Context(), s.reached()[0].Key))
+			forgetest.Must(client.TipOf(t.Context(), "main"))
 			check := &settingsCheck{sites: s, stage: &stage.Stage{Dir: t.TempDir(), NewID: rand.Text}, envs: map[string]envsAt{}}
 			var got []string
 			for _, finding := range forgetest.Must(check.Unmatched(t.Context())) {

@@ -17,23 +17,23 @@ import (
 
 // Press presses a button in the server's only repository.
 func (s *Server) Press(ctx context.Context, p commands.Press) (string, error) {
-	site, err := s.onlySite(ctx)
+	client, err := s.onlyClient(ctx)
 	if err != nil {
 		return "", err
 	}
-	return s.current.Load().jobs.Reconciler.Commands().Press(ctx, site, p)
+	return s.current.Load().jobs.Reconciler.Commands().Press(ctx, client, p)
 }
 
 // Offers says which buttons would work there.
 func (s *Server) Offers(ctx context.Context, about commands.Press) (commands.Offers, error) {
-	site, err := s.onlySite(ctx)
+	client, err := s.onlyClient(ctx)
 	if err != nil {
 		return commands.Offers{}, err
 	}
-	return s.current.Load().jobs.Reconciler.Commands().Offers(ctx, site, about)
+	return s.current.Load().jobs.Reconciler.Commands().Offers(ctx, client, about)
 }
 
-func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {
+func (s *Server) onlyClient(ctx context.Context) (*repository.Client, error) {
 	repos, err := s.current.Load().jobs.Repos.List(ctx)
 	if err != nil {
 		return nil, err

@@ -51,22 +51,22 @@ func (g *groupEnder) endAll(ctx context.Context) error {
 
 // end recovers the interrupted group applies of one environment, unless a run is active there or holds its lease.
 func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
-	site, err := g.sites.Open(ctx, left.Repo)
+	client, err := g.sites.Open(ctx, left.Repo)
 	if err != nil {
 		return err
 	}
-	ctx = logs.With(ctx, slog.String(logs.Repository, site.Repo.FullName()), slog.String("env", left.Env))
+	ctx = logs.With(ctx, slog.String(logs.Repository, client.Repo.FullName()), slog.String("env", left.Env))
 	if running, err := g.facts.RunningIDs(ctx, left.Repo, left.Env, left.Project); err != nil || len(running) > 0 {
 		return err
 	}
 	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // one of a run, when it is left
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	err = recovery.RecoverOrphans(ctx, g.stage, site, left, dir)
+	err = recovery.RecoverOrphans(ctx, g.stage, client, left, dir)
 	if _, held := errors.AsType[*lease.Held](err); held {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("%s, env %s: %w", site.Repo.FullName(), left.Env, err)
+		return fmt.Errorf("%s, env %s: %w", client.Repo.FullName(), left.Env, err)
 	}
 	g.log.InfoContext(ctx, "recovered an interrupted group apply")
 	return nil

@@ -63,20 +63,20 @@ func (s *service) wireSignIn(server *httpd.Server, where *sites) {
 	server.SignIn = &signin.Service{Providers: providers, ExternalURL: s.config.ExternalURL, Sessions: store.NewSessions(s.db), Now: time.Now}
 	server.Permissions = &signin.Permissions{Forge: s.forges.For, Now: time.Now}
 	server.Press = func(ctx context.Context, repoKey string, p commands.Press) (string, error) {
-		site, err := where.Open(ctx, repoKey)
+		client, err := where.Open(ctx, repoKey)
 		if errors.Is(err, matching.ErrArchived) {
 			return "The repository is archived. Unarchive it on the forge first.", nil
 		}
 		if err != nil {
 			return "", err
 		}
-		return s.jobs.Reconciler.Commands().Press(ctx, site, p)
+		return s.jobs.Reconciler.Commands().Press(ctx, client, p)
 	}
 	server.Offers = func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error) {
-		site, err := where.read(ctx, repoKey)
+		client, err := where.read(ctx, repoKey)
 		if err != nil {
 			return commands.Offers{}, err
 		}
-		return s.jobs.Reconciler.Commands().Offers(ctx, site, about)
+		return s.jobs.Reconciler.Commands().Offers(ctx, client, about)
 	}
 }

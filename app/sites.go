@@ -45,14 +45,14 @@ type sites struct {
 
 // Open implements jobs.Sites. It is read, but refuses an archived repository.
 func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error) {
-	site, err := s.read(ctx, key)
+	client, err := s.read(ctx, key)
 	if err == nil {
-		err = s.refuseArchived(ctx, site.Repo)
+		err = s.refuseArchived(ctx, client.Repo)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return site, nil
+	return client, nil
 }
 
 // read opens a repository for the pages. One that is not known or no longer

@@ -99,15 +99,15 @@ func (c *settingsCheck) addNamed(known *selectors.Known, entries []selectors.Ent
 // is set.
 func (c *settingsCheck) envsOf(ctx context.Context, repo store.Repo, withRoots bool) ([]selectors.Env, error) {
 	ctx = context.WithoutCancel(ctx) // jobs share the clone
-	site, err := c.read(ctx, repo.Key())
+	client, err := c.read(ctx, repo.Key())
 	if err != nil {
 		return nil, err
 	}
-	tip, err := site.Clone.Resolve(ctx, site.BranchRef(repo.DefaultBranch))
+	tip, err := client.Clone.Resolve(ctx, client.BranchRef(repo.DefaultBranch))
 	if last := c.envs[repo.Key()]; err != nil || last.tip == tip {
 		return last.envs, err
 	}
-	d, err := site.Declaration(ctx, tip)
+	d, err := client.Declaration(ctx, tip)
 	if errors.Is(err, project.ErrNoDeclaration) {
 		c.envs[repo.Key()] = envsAt{tip: tip}
 		return nil, nil
@@ -117,17 +117,17 @@ func (c *settingsCheck) envsOf(ctx context.Context, repo store.Repo, withRoots b
 	}
 	var projects []project.Project
 	if withRoots {
-		projects, _ = c.projectsAt(ctx, site, tip) // without them, its roots count as not known
+		projects, _ = c.projectsAt(ctx, client, tip) // without them, its roots count as not known
 	}
 	envs := selectors.EnvsOf(d, projects, c.config.DefaultEnv)
 	c.envs[repo.Key()] = envsAt{tip, envs}
 	return envs, nil
 }
 
-func (c *settingsCheck) projectsAt(ctx context.Context, site *repository.Site, commit string) ([]project.Project, error) {
+func (c *settingsCheck) projectsAt(ctx context.Context, client *repository.Client, commit string) ([]project.Project, error) {
 	dir := filepath.Join(c.stage.Dir, "plan-"+c.stage.NewID()) // a restart removes directories with this prefix
 	defer os.RemoveAll(dir)
-	checkout, release, err := repository.Borrow(ctx, site, commit, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, client, commit, filepath.Join(dir, "tree"))
 	if err != nil {
 		return nil, err
 	}

@@ -83,7 +83,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 		return err
 	}
 	in := applying.ApplyInput{
-		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: commit,
+		Client: c.client, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: commit,
 		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.out().progress, Found: found, Comments: cijob.StageComments{},
 		Job: newest, OnlyProject: o.OnlyProject, IfDue: o.IfDue,
 	}
@@ -108,7 +108,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 		return err
 	}
 	var codes []int
-	if newest && o.Wave <= 1 && c.site.Forge != nil {
+	if newest && o.Wave <= 1 && c.client.Forge != nil {
 		if codes, err = h.repair(ctx, c, st, in, h.poster(where, o.served, runs.notIsolated())); err != nil {
 			return err
 		}
@@ -185,7 +185,7 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Sta
 		if err != nil || !a.Fresh {
 			return a, err
 		}
-		repository.SetSnapshot(in.Site, nil) // the next run follows this one's attempt
+		repository.SetSnapshot(in.Client, nil) // the next run follows this one's attempt
 		in.Earlier, in.Resume = a, nil
 		if in.Wave > 1 { // which goes on with nothing else
 			r := a.ResumeRecord()
@@ -273,8 +273,8 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	if err := h.process().keepPass(o.Output, a); err != nil {
 		return errors.Join(failure, err)
 	}
-	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
-		r.CI().Publish(ctx, c.site, slices.Concat(runview.Pulls(a)), result)
+	if c.client.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
+		r.CI().Publish(ctx, c.client, slices.Concat(runview.Pulls(a)), result)
 	}
 	err := h.out().conclude(o.CommonOptions, out)
 	switch {

@@ -185,14 +185,14 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if err != nil {
 		return err
 	}
-	in.Site = c.site
+	in.Client = c.client
 	in.Declaration, err = c.atBase(ctx)
 	if err != nil {
 		return err
 	}
 	if o.Sign.Set || in.Declaration.Identity != nil { // the signers may have changed since the last fetch
 		for _, e := range in.Declaration.Envs("") {
-			_ = c.site.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate checks again
+			_ = c.client.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate checks again
 		}
 		in.Declaration, err = c.atBase(ctx)
 		if err != nil {
@@ -249,8 +249,8 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 // sayCount prints how many approvals the gate now has, or that a server will not count this one.
 func (term printer) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
 	env := done.Line.Environment
-	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Project, env)
-	role, roleErr := repository.ServerRole(ctx, in.Site, env)
+	rules, rulesErr := approving.LastCentralRules(ctx, in.Client, in.Project, env)
+	role, roleErr := repository.ServerRole(ctx, in.Client, env)
 	served := role != custody.None && project.OfChange(done.Line.Op)
 	switch err := errors.Join(rulesErr, roleErr); {
 	case err != nil:
@@ -277,7 +277,7 @@ func (h *Host) pushed(w ledger.Written, c *checkout) {
 	switch {
 	case w.Warning != "":
 		h.out().warnf("%s", w.Warning)
-	case c.site.Clone.Remote() == "":
+	case c.client.Clone.Remote() == "":
 		h.out().progress("local only: the checkout has no remote")
 	}
 }

@@ -33,7 +33,7 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 	if err != nil {
 		return err
 	}
-	report, err := auditing.Run(ctx, c.site, current)
+	report, err := auditing.Run(ctx, c.client, current)
 	if err != nil {
 		return &ExitError{Code: Failed, Err: err}
 	}

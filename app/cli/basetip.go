@@ -23,11 +23,11 @@ func (h *Host) baseTip(ctx context.Context, c *checkout, number int, base string
 		h.out().warnf("this pipeline runs in a fork, which does not have the target branch; using --base, which may be behind it")
 		return given, givenErr
 	}
-	tip, err := c.site.TipOf(ctx, branch)
+	tip, err := c.client.TipOf(ctx, branch)
 	if err != nil {
 		// A job without git credentials still has what its checkout step fetched.
-		tip, _ = c.site.Clone.Resolve(ctx, c.site.BranchRef(branch))
-		if hasBase, _ := c.site.Clone.IsAncestor(ctx, given, tip); givenErr != nil || !hasBase {
+		tip, _ = c.client.Clone.Resolve(ctx, c.client.BranchRef(branch))
+		if hasBase, _ := c.client.Clone.IsAncestor(ctx, given, tip); givenErr != nil || !hasBase {
 			return "", fmt.Errorf("fetching the target branch %s: %w; set CHANT_FORGE_TOKEN, or check out with the full history of all branches", branch, err)
 		}
 		h.out().warnf("%s could not be fetched, so the checkout's copy is used: %v", branch, err)

@@ -21,9 +21,9 @@ import (
 
 // checkout is the repository a command runs in.
 type checkout struct {
-	site *repository.Client
-	job  job
-	top  string // directory that holds .git
+	client *repository.Client
+	job    job
+	top    string // directory that holds .git
 	// state is where runs keep their files: inside the git directory all
 	// worktrees share, so that no commit, artifact or planned code holds it.
 	state string
@@ -35,7 +35,7 @@ type checkout struct {
 // name is the repository as people know it: as the forge or the job has it, else by
 // the directory it is checked out to.
 func (c *checkout) name() string {
-	for _, repo := range []engine.Repo{c.site.Repo, c.job.repo} {
+	for _, repo := range []engine.Repo{c.client.Repo, c.job.repo} {
 		if repo.Owner != "" && repo.Name != "" {
 			return repo.FullName()
 		}
@@ -68,8 +68,8 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, err
 	}
-	site := &repository.Client{Repo: engine.Repo{Instance: job.repo.Instance}}
-	clone, err := git.Existing(ctx, top, h.gitAccess(job, top, site))
+	client := &repository.Client{Repo: engine.Repo{Instance: job.repo.Instance}}
+	clone, err := git.Existing(ctx, top, h.gitAccess(job, top, client))
 	if err != nil {
 		return nil, err
 	}
@@ -77,25 +77,25 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, err
 	}
-	site.Clone, site.Ledger, site.Leases = clone, ledger.Open(clone, h.Now), lease.Open(clone, holder, lease.SystemClock())
+	client.Clone, client.Ledger, client.Leases = clone, ledger.Open(clone, h.Now), lease.Open(clone, holder, lease.SystemClock())
 	return &checkout{
 		shallow: h.deepen(ctx, clone),
 		job:     job, top: top, state: filepath.Join(gitDir, "chant"), rel: filepath.ToSlash(rel),
-		site: site,
+		client: client,
 	}, nil
 }
 
-// gitAccess lets git act as the forge token's account. The site's forge is connected later.
-func (h *Host) gitAccess(j job, top string, site *repository.Client) git.Access {
+// gitAccess lets git act as the forge token's account. The client's forge is connected later.
+func (h *Host) gitAccess(j job, top string, client *repository.Client) git.Access {
 	_, token := h.process().token(j.repo.Instance.Kind)
 	inside, err := filepath.Rel(cmp.Or(h.process().env("GITHUB_WORKSPACE"), h.process().env("CI_PROJECT_DIR")), top)
 	return git.Access{
 		Server: j.server, Token: token, PushToken: h.pushToken(j), Trusted: err == nil && filepath.IsLocal(inside),
 		Account: func(ctx context.Context) (git.Person, error) {
-			if site.Forge == nil {
+			if client.Forge == nil {
 				return git.Person{}, errors.ErrUnsupported
 			}
-			name, email, err := site.Forge.Committer(ctx)
+			name, email, err := client.Forge.Committer(ctx)
 			return git.Person{Name: name, Email: email}, err
 		},
 	}
@@ -128,7 +128,7 @@ func (h *Host) openWith(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil || kind == "" {
 		return c, err
 	}
-	c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job)
+	c.client.Forge, c.client.Repo, err = h.connect(ctx, &c.job)
 	return c, err
 }
 
@@ -189,9 +189,9 @@ func below(dir, path string) string {
 // resolve names a commit by a revision, which may be a branch that is only on
 // the remote.
 func (c *checkout) resolve(ctx context.Context, rev string) (string, error) {
-	sha, err := c.site.Clone.Resolve(ctx, rev)
-	if remote := c.site.Clone.Remote(); errors.Is(err, git.ErrUnknownRevision) && remote != "" {
-		if onRemote, remoteErr := c.site.Clone.Resolve(ctx, "refs/remotes/"+remote+"/"+rev); remoteErr == nil {
+	sha, err := c.client.Clone.Resolve(ctx, rev)
+	if remote := c.client.Clone.Remote(); errors.Is(err, git.ErrUnknownRevision) && remote != "" {
+		if onRemote, remoteErr := c.client.Clone.Resolve(ctx, "refs/remotes/"+remote+"/"+rev); remoteErr == nil {
 			return onRemote, nil
 		}
 	}
@@ -205,30 +205,30 @@ func (c *checkout) resolve(ctx context.Context, rev string) (string, error) {
 // branch, else of main or master, else of HEAD.
 func (c *checkout) atBase(ctx context.Context) (*project.Declaration, error) {
 	revs := []string{"refs/heads/main", "refs/heads/master", "HEAD"}
-	if remote := c.site.Clone.Remote(); remote != "" {
+	if remote := c.client.Clone.Remote(); remote != "" {
 		tracked := "refs/remotes/" + remote + "/"
 		revs = append([]string{tracked + "HEAD", tracked + "main", tracked + "master"}, revs...)
 	}
 	for _, rev := range revs {
-		sha, err := c.site.Clone.Resolve(ctx, rev)
+		sha, err := c.client.Clone.Resolve(ctx, rev)
 		if errors.Is(err, git.ErrUnknownRevision) {
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		return c.site.Declaration(ctx, sha)
+		return c.client.Declaration(ctx, sha)
 	}
 	return nil, errors.New("the checkout has no commit yet; commit chant.workspace.json first")
 }
 
 // trustedBranch returns the remote's branch that atBase reads, or "" if that reads a local one.
 func (c *checkout) trustedBranch(ctx context.Context) string {
-	if c.site.Clone.Remote() == "" {
+	if c.client.Clone.Remote() == "" {
 		return ""
 	}
-	for _, branch := range []string{cmp.Or(c.site.Clone.RemoteHead(ctx), "main"), "main", "master"} {
-		if _, err := c.site.Clone.Resolve(ctx, c.site.BranchRef(branch)); err == nil {
+	for _, branch := range []string{cmp.Or(c.client.Clone.RemoteHead(ctx), "main"), "main", "master"} {
+		if _, err := c.client.Clone.Resolve(ctx, c.client.BranchRef(branch)); err == nil {
 			return branch
 		}
 	}

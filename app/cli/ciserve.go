@@ -109,7 +109,7 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*cijob.Poller, err
 	p := &cijob.Poller{
 		Stage:  st,
 		Job:    h.out().reconcilerJob(where, o.Gate, o.RequireReview),
-		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
+		Client: c.client, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
 	}
 	if o.ApplyOnMerge {
 		p.OnMerge = &cijob.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
@@ -140,11 +140,11 @@ func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) 
 
 // checkServed compares the options with the branch's declaration before the first poll.
 func (h *Host) checkServed(ctx context.Context, c *checkout, o CIServeOptions, where target) error {
-	tip, err := c.site.TipOf(ctx, where.branch)
+	tip, err := c.client.TipOf(ctx, where.branch)
 	if err != nil {
 		return err
 	}
-	b, err := c.site.BoundAt(ctx, tip)
+	b, err := c.client.BoundAt(ctx, tip)
 	if err != nil {
 		return err
 	}

@@ -51,19 +51,19 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 		return err
 	}
 	r := h.reconciler(h.out().reconcilerJob(where, o.Gate, o.RequireReview))
-	restate := r.CI().WatchHolds(ctx, c.site)
+	restate := r.CI().WatchHolds(ctx, c.client)
 	defer func() {
 		if err := restate(); err != nil {
 			h.out().warnf("the notes of open pull requests may not show the current holds: %v", err)
 		}
 	}()
 	for _, change := range changes {
-		err = errors.Join(err, r.CI().JobPull(ctx, c.site, change))
+		err = errors.Join(err, r.CI().JobPull(ctx, c.client, change))
 	}
 	if err != nil {
 		return err
 	}
-	mark, apply, err := r.CI().JobGreen(ctx, c.site, o.PR == 0 || changes[0].State == engine.Merged)
+	mark, apply, err := r.CI().JobGreen(ctx, c.client, o.PR == 0 || changes[0].State == engine.Merged)
 	if err != nil || !apply.Due() || o.PR > 0 && changes[0].State != engine.Merged && !apply.Requested && !apply.Repair && !r.Job.Unfroze {
 		return err
 	}
@@ -87,8 +87,8 @@ func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Ch
 	case o.Green:
 		return nil, nil
 	case o.PR == 0:
-		return c.site.Forge.OpenChanges(ctx, c.site.Repo)
+		return c.client.Forge.OpenChanges(ctx, c.client.Repo)
 	}
-	change, err := c.site.Forge.Change(ctx, c.site.Repo, o.PR)
+	change, err := c.client.Forge.Change(ctx, c.client.Repo, o.PR)
 	return []engine.Change{change}, err
 }

@@ -75,7 +75,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	what.Repo, what.Env, what.Commit = c.name(), t.env, commit
 	f := h.follow(ctx, o.FollowOptions, what)
 	in := deploying.DeployInput{
-		Site: c.site, Commit: commit, Project: t.projectName, Env: t.env, Binds: binds, Dir: dir, Progress: h.out().progress, Follow: f.deployed,
+		Client: c.client, Commit: commit, Project: t.projectName, Env: t.env, Binds: binds, Dir: dir, Progress: h.out().progress, Follow: f.deployed,
 	}
 	if what.Stage == runStage {
 		in.Op = what.Op
@@ -103,7 +103,7 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, commit string) (target, error) {
 	t := target{env: o.Env}
 	var err error
-	t.declaration, err = c.site.Declaration(ctx, commit)
+	t.declaration, err = c.client.Declaration(ctx, commit)
 	if err != nil {
 		return t, err
 	}

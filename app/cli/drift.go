@@ -111,7 +111,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 	}
 	defer remove()
 	result, err := drift.Check(ctx, st, drift.Input{
-		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Dir: dir, Progress: h.out().progress,
+		Client: c.client, Branch: where.branch, Env: where.env, Project: where.projectName, Dir: dir, Progress: h.out().progress,
 	})
 	if errors.Is(err, drift.ErrNotApplied) {
 		return result, fmt.Errorf("%s: %w, so there is nothing to compare with; merge a change, or run chant components promote --release", where.env, err)
@@ -124,7 +124,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 
 func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where target, result drift.Result) (*applying.Apply, error) {
 	in := applying.ApplyInput{
-		Site: c.site, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: result.Commit,
+		Client: c.client, Branch: where.branch, Env: where.env, Project: where.projectName, Commit: result.Commit,
 		Correct: result.Components(), Comments: cijob.StageComments{}, Progress: h.out().progress, Journal: &following{host: h},
 	}
 	a, err := h.applyUntilSettled(ctx, c, st, in)

@@ -120,7 +120,7 @@ func (proc process) changedBy(ctx context.Context, d *deployment, o FanOutOption
 		if err != nil {
 			return graph.Selection{}, fmt.Errorf("--base: %w", err)
 		}
-		base, err := d.checkout.site.Clone.MergeBase(ctx, tip, d.commit)
+		base, err := d.checkout.client.Clone.MergeBase(ctx, tip, d.commit)
 		if err != nil {
 			return graph.Selection{}, fmt.Errorf("--base: %w", err)
 		}

@@ -93,7 +93,7 @@ type plannedPull struct {
 
 func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p plannedPull) error {
 	r, plan := h.poster(p.target, o.served, p.notIsolated), h.storedPlan(p)
-	result := r.CI().PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
+	result := r.CI().PlanResult(ctx, c.client, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
 	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), shown: plan.Shown, note: result.Note, forge: c.job.repo.Instance.Kind}
 	out.note.RunURL = c.job.url
 	out.note.Warnings = append(out.note.Warnings, h.process().variableWarnings(o.Run.PassEnv)...)
@@ -109,14 +109,14 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	if d := p.trust.Declaration; !p.plan.Policy.OnlyEnv || o.Gate != "" || d == nil || d.Bot == nil || len(d.Bot.Envs) == 0 {
 		out.env = out.report.Env
 	}
-	if c.site.Forge != nil {
+	if c.client.Forge != nil {
 		var err error
-		out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan)
+		out.note.Shown, err = recording.PlansShown(ctx, c.client, o.PR, p.plan)
 		if err != nil {
 			h.out().warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
 		result.Note = out.note
-		r.CI().Publish(ctx, c.site, []int{o.PR}, result)
+		r.CI().Publish(ctx, c.client, []int{o.PR}, result)
 	}
 	return h.out().conclude(o.CommonOptions, out)
 }

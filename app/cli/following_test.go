@@ -150,9 +150,9 @@ func TestAReportNamesTheRepositoryWithoutAForge(t *testing.T) {
 	t.Parallel()
 	named := engine.Repo{Owner: "acme", Name: "infra"}
 	for want, c := range map[string]checkout{
-		"acme/infra":   {site: &repository.Site{}, job: job{repo: named}, top: "/srv/work"},
-		"acme/renamed": {site: &repository.Site{Repo: engine.Repo{Owner: "acme", Name: "renamed"}}, job: job{repo: named}, top: "/srv/work"},
-		"work":         {site: &repository.Site{}, job: job{repo: engine.Repo{ID: 7}}, top: "/srv/work"},
+		"acme/infra":   {client: &repository.Client{}, job: job{repo: named}, top: "/srv/work"},
+		"acme/renamed": {client: &repository.Client{Repo: engine.Repo{Owner: "acme", Name: "renamed"}}, job: job{repo: named}, top: "/srv/work"},
+		"work":         {client: &repository.Client{}, job: job{repo: engine.Repo{ID: 7}}, top: "/srv/work"},
 	} {
 		if got := c.name(); got != want {
 			t.Errorf("it is named %q, want %q", got, want)

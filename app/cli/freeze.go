@@ -49,10 +49,10 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	for _, line := range lines {
 		h.out().sayf("%s", line)
 	}
-	if role, _ := repository.ServerRole(ctx, c.site, o.Env); err == nil && ends && role != custody.None { // the write has just read that ledger
+	if role, _ := repository.ServerRole(ctx, c.client, o.Env); err == nil && ends && role != custody.None { // the write has just read that ledger
 		h.out().warnf("the server will not count this and restores the freeze, because it cannot tell who ran the command; post `chant unfreeze %s` as a comment on a pull request", strings.Join(append([]string{o.Env}, o.Roots...), " "))
 	}
-	if err == nil && c.site.Clone.Remote() == "" {
+	if err == nil && c.client.Clone.Remote() == "" {
 		h.out().progress("local only: the checkout has no remote")
 	}
 	return err
@@ -65,7 +65,7 @@ func (proc process) findEnv(ctx context.Context, c *checkout, st *stage.Stage, n
 	if err != nil {
 		return repairing.Env{}, err
 	}
-	snap, err := c.site.Snapshot(ctx)
+	snap, err := c.client.Snapshot(ctx)
 	if err != nil {
 		return repairing.Env{}, err
 	}
@@ -83,5 +83,5 @@ func (proc process) findEnv(ctx context.Context, c *checkout, st *stage.Stage, n
 	if err := where.pickBranch(ctx, c); err != nil {
 		return repairing.Env{}, err
 	}
-	return repairing.Find(ctx, st, c.site, where.branch, name)
+	return repairing.Find(ctx, st, c.client, where.branch, name)
 }

@@ -58,7 +58,7 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 	if err != nil {
 		return err
 	}
-	snap, err := c.site.Ledger.Snapshot(ctx)
+	snap, err := c.client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -242,11 +242,11 @@ func AcceptLedger(ctx context.Context, h *Host) error {
 	if err != nil {
 		return err
 	}
-	purged, err := c.site.Ledger.Accept(ctx)
+	purged, err := c.client.Ledger.Accept(ctx)
 	if err != nil {
 		return err
 	}
-	snap, err := c.site.Ledger.Snapshot(ctx)
+	snap, err := c.client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}

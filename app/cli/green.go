@@ -53,13 +53,13 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	}
 	g := *d.Green
 	if !g.OnMerge {
-		c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job)
+		c.client.Forge, c.client.Repo, err = h.connect(ctx, &c.job)
 		if err != nil {
 			return err
 		}
 	}
 	st := h.newStage()
-	made, err := recording.TagGreen(ctx, st, recording.TagInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
+	made, err := recording.TagGreen(ctx, st, recording.TagInput{Client: c.client, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
 	result := tickResult{Branch: g.Branch, DryRun: o.DryRun, Tags: []tickTag{}}
 	for _, t := range made {
 		result.Tags = append(result.Tags, tickTag{Name: t.Name, Commit: t.Commit})
@@ -69,7 +69,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	}
 	if err == nil && !o.DryRun {
 		var pruned int
-		if pruned, err = recording.PruneGreenTags(ctx, st, c.site, g.Branch); pruned > 0 {
+		if pruned, err = recording.PruneGreenTags(ctx, st, c.client, g.Branch); pruned > 0 {
 			h.out().progress(fmt.Sprintf("old green tags pruned: %d", pruned))
 		}
 		return err
@@ -106,21 +106,21 @@ func (term printer) printTick(o TickOptions, r tickResult, failed bool) error {
 // green fetches the branch that HEAD's declaration names and reads the declaration
 // at its tip, which has ci.green.
 func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
-	here, err := c.site.Declaration(ctx, "HEAD")
+	here, err := c.client.Declaration(ctx, "HEAD")
 	if err != nil {
 		return nil, err
 	}
 	if here.Green == nil {
 		return nil, undeclared(here.File, here.DefaultBranch)
 	}
-	if err := c.site.FetchBranch(ctx, here.Green.Branch); err != nil {
+	if err := c.client.FetchBranch(ctx, here.Green.Branch); err != nil {
 		return nil, err
 	}
-	tip, err := c.site.Clone.Resolve(ctx, c.trackedRef(here.Green.Branch))
+	tip, err := c.client.Clone.Resolve(ctx, c.trackedRef(here.Green.Branch))
 	if err != nil {
 		return nil, branchUnknown(here.Green.Branch)
 	}
-	d, err := c.site.Declaration(ctx, tip)
+	d, err := c.client.Declaration(ctx, tip)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
 
 // trackedRef is where the branch stands as the remote was last seen.
 func (c *checkout) trackedRef(branch string) string {
-	if remote := c.site.Clone.Remote(); remote != "" {
+	if remote := c.client.Clone.Remote(); remote != "" {
 		return "refs/remotes/" + remote + "/" + branch
 	}
 	return "refs/heads/" + branch
@@ -252,7 +252,7 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 	if err != nil {
 		return out, err
 	}
-	mainline, err := repository.BranchMainline(ctx, c.site, out.Branch, tip)
+	mainline, err := repository.BranchMainline(ctx, c.client, out.Branch, tip)
 	if err != nil {
 		return out, err
 	}
@@ -288,7 +288,7 @@ func (proc process) declared(c *checkout) (d *project.Declaration, root string, 
 // greenTip finds the branch: as the remote was last seen, else as it is here.
 func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error) {
 	for _, ref := range []string{c.trackedRef(out.Branch), "refs/heads/" + out.Branch} {
-		tip, err := c.site.Clone.Resolve(ctx, ref)
+		tip, err := c.client.Clone.Resolve(ctx, ref)
 		if err == nil {
 			out.Ref = ref
 			return tip, nil
@@ -302,11 +302,11 @@ func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error)
 
 // newestGreen returns the newest of some commits that has a valid green tag, or nil.
 func (c *checkout) newestGreen(ctx context.Context, line []git.Commit) (*lastGreenAt, error) {
-	sha, err := repository.LastGreen(ctx, c.site, line)
+	sha, err := repository.LastGreen(ctx, c.client, line)
 	if err != nil || sha == "" {
 		return nil, err
 	}
-	refs, err := c.site.Clone.Tags(ctx, green.GreenPrefix+sha)
+	refs, err := c.client.Clone.Tags(ctx, green.GreenPrefix+sha)
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func planStacks(ctx context.Context, st *stage.Stage, c *checkout, commit string
 	}
 	defer remove()
 	session, err := planning.SessionAt(ctx, st, commit, t.projectName, "tree", planning.PlanInput{
-		Site: c.site, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, RunDir: dir, Progress: progress,
+		Client: c.client, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, RunDir: dir, Progress: progress,
 	})
 	if err != nil {
 		return nil, err

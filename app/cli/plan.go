@@ -58,7 +58,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	}
 	defer remove()
 	plans, trust, err := planning.PlanPull(ctx, st, planning.PullInput{
-		Site: c.site, Head: head, BaseTip: baseTip, BaseBranch: where.branch, Number: o.PR,
+		Client: c.client, Head: head, BaseTip: baseTip, BaseBranch: where.branch, Number: o.PR,
 		Env: where.env, Project: where.projectName, RootOnly: where.projectName == "", Gate: o.Gate,
 		Dir: dir, Progress: h.out().progress,
 	})
@@ -72,7 +72,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	p.Policy.ReviewRules = p.Policy.ReviewRules || o.RequireReview
 	p.Policy.Env.ApplyOnMerge = p.Policy.Env.ApplyOnMerge || o.ApplyOnMerge
 	if p.Report.Status == report.Planned {
-		approval, err := approving.PullApproval(ctx, st, c.site, p, pull)
+		approval, err := approving.PullApproval(ctx, st, c.client, p, pull)
 		if err != nil {
 			h.out().warnf("the approval cannot be read and is shown as pending: %v", err)
 		}
@@ -95,7 +95,7 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 		h.out().warnf("skipping the note and statuses: %v", err)
 		return c, without(errors.New("the review rule is on, but the forge could not be reached to read reviews; fix that and run this again")), nil
 	}
-	c.site.Forge, c.site.Repo = forge, repo
+	c.client.Forge, c.client.Repo = forge, repo
 	change, err := forge.Change(ctx, repo, o.PR)
 	if err != nil {
 		h.out().warnf("pull request #%d cannot be read: %v", o.PR, err)
@@ -110,7 +110,7 @@ func (h *Host) head(ctx context.Context, c *checkout, o PlanOptions) (string, er
 	if o.Head != "" {
 		return c.resolve(ctx, o.Head)
 	}
-	head, err := c.site.Clone.Commit(ctx, "HEAD")
+	head, err := c.client.Clone.Commit(ctx, "HEAD")
 	if err != nil {
 		return "", err
 	}

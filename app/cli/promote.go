@@ -77,7 +77,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	in := applying.PromoteInput{ApplyInput: applying.ApplyInput{
-		Site: c.site, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.out().progress,
+		Client: c.client, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.out().progress,
 	}}
 	in.Head, err = c.resolve(ctx, "HEAD")
 	if err != nil {
@@ -133,7 +133,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 
 // onlyEnv returns the environment to use without --to.
 func (c *checkout) onlyEnv(ctx context.Context, commit string) (string, error) {
-	d, err := c.site.Declaration(ctx, commit)
+	d, err := c.client.Declaration(ctx, commit)
 	if err != nil {
 		return "", err
 	}

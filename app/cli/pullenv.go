@@ -62,7 +62,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	in := deploying.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.out().progress}
+	in := deploying.PullEnvInput{Client: c.client, Number: o.PR, Progress: h.out().progress}
 	rev := "HEAD"
 	if o.Destroy {
 		in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD"))
@@ -117,10 +117,10 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 // mayHaveEnv asks the forge, where one was named: code of a fork, or of a pull request
 // that is closed, is not applied.
 func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error {
-	if c.site.Forge == nil {
+	if c.client.Forge == nil {
 		return nil
 	}
-	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
+	change, err := c.client.Forge.Change(ctx, c.client.Repo, number)
 	switch {
 	case err != nil:
 		return fmt.Errorf("reading pull request #%d: %w", number, err)
@@ -140,7 +140,7 @@ func (c *checkout) projectNameAt(ctx context.Context, rev, flag string) (string,
 	if err != nil {
 		return "", err
 	}
-	d, err := c.site.Declaration(ctx, commit)
+	d, err := c.client.Declaration(ctx, commit)
 	if err != nil {
 		return "", err
 	}

@@ -51,7 +51,7 @@ func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 		"pushed meanwhile": {with(func(c *engine.Change) { c.Head = "newer" }), "head is not the head of pull request #12, which is newer"},
 		"a forge in need":  {oneChange{err: errors.New("down")}, "reading pull request #12: down"},
 	} {
-		err := mayHaveEnv(t.Context(), &checkout{site: &repository.Site{Forge: tc.forge}}, 12, "head")
+		err := mayHaveEnv(t.Context(), &checkout{client: &repository.Client{Forge: tc.forge}}, 12, "head")
 		if tc.want == "" && err != nil || tc.want != "" && (err == nil || !strings.Contains(err.Error(), tc.want)) {
 			t.Errorf("%s: %v, want %q", name, err, tc.want)
 		}

@@ -34,7 +34,7 @@ func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
 	if err != nil {
 		return err
 	}
-	return h.reconciler(h.out().reconcilerJob(where, "", false)).MergeQueue(ctx, c.site, commit)
+	return h.reconciler(h.out().reconcilerJob(where, "", false)).MergeQueue(ctx, c.client, commit)
 }
 
 // passTrain replaces the plan in a GitLab merge train. A train waits for the job and not for the status.

@@ -35,10 +35,10 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := repository.FetchForStage(ctx, c.site, where.branch); err != nil {
+	if err := repository.FetchForStage(ctx, c.client, where.branch); err != nil {
 		return err
 	}
-	tip, err := c.site.Clone.Resolve(ctx, c.trackedRef(where.branch))
+	tip, err := c.client.Clone.Resolve(ctx, c.trackedRef(where.branch))
 	if err != nil {
 		return fmt.Errorf("branch %s: %w", where.branch, err)
 	}
@@ -54,11 +54,11 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 		return err
 	}
 	written, err := recording.Record(ctx, st, recording.RecordInput{
-		Site: c.site, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
+		Client: c.client, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
 		Env: where.env, Gate: o.Gate, Since: since, Comments: cijob.StageComments{}, Progress: h.out().progress,
 		RequireReview: o.RequireReview, Project: where.projectName, OnlyProject: o.OnlyProject, LastTry: o.lastTry,
 	})
-	if c.site.Forge == nil && len(written) > 0 {
+	if c.client.Forge == nil && len(written) > 0 {
 		h.out().warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")
 	}
 	if printed := h.out().printRecords(o.JSON, written); printed != nil && err == nil {

@@ -35,7 +35,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 	if err != nil {
 		return fmt.Errorf("reading the values: %w", err)
 	}
-	in := redacting.Input{Site: c.site, Reason: o.Reason, At: h.Now(), DryRun: o.DryRun}
+	in := redacting.Input{Client: c.client, Reason: o.Reason, At: h.Now(), DryRun: o.DryRun}
 	in.Values, err = redacting.ParseValues(string(text))
 	if err != nil {
 		return Misuse("%v", err)

@@ -38,7 +38,7 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := recording.AddRelease(ctx, h.newStage(), c.site, t.projectName, &r); err != nil {
+	if err := recording.AddRelease(ctx, h.newStage(), c.client, t.projectName, &r); err != nil {
 		return err
 	}
 	if o.JSON {
@@ -74,7 +74,7 @@ func (c *checkout) declares(ctx context.Context, projectName, component string) 
 		return err
 	}
 	defer remove()
-	files, err := c.site.Checkout(ctx, head, filepath.Join(dir, "tree"))
+	files, err := c.client.Checkout(ctx, head, filepath.Join(dir, "tree"))
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 	if err != nil {
 		return err
 	}
-	records, skipped, err := recording.Releases(ctx, c.site, t.projectName, o.Env)
+	records, skipped, err := recording.Releases(ctx, c.client, t.projectName, o.Env)
 	if err != nil {
 		return err
 	}

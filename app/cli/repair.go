@@ -19,8 +19,8 @@ import (
 
 // repair runs the repairs that are due, and returns the exit code of each.
 func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput, r *reconciling.Reconciler) (codes []int, _ error) {
-	defer repository.SetSnapshot(c.site, nil) // the apply must read the ledger under its lease
-	in.Wave, in.Base, in.Found = 0, "", nil   // those of the job are about merges
+	defer repository.SetSnapshot(c.client, nil) // the apply must read the ledger under its lease
+	in.Wave, in.Base, in.Found = 0, "", nil     // those of the job are about merges
 	for runctl.Cancelled(ctx) == nil {
 		dir, remove, err := c.runDir()
 		if err != nil {
@@ -34,7 +34,7 @@ func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in appl
 		}
 		h.out().progress(strings.TrimSpace(fmt.Sprintf("%s: %s; see #%d\n%s", result.Describe(strconv.Quote), result.Status, result.PR, result.Problem)))
 		codes = append(codes, map[record.RepairStatus]int{record.RepairFailed: Failed, record.RepairWaiting: Refused}[result.Status])
-		if err := r.PublishRepair(ctx, c.site, in.Project, c.job.url, *result); err != nil {
+		if err := r.PublishRepair(ctx, c.client, in.Project, c.job.url, *result); err != nil {
 			h.out().warnf("the result was not posted: %v", err)
 		}
 	}

@@ -37,12 +37,12 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	}
 	// Drop the job's default URL, so that this is not taken for a repeat of an earlier revocation at that URL.
 	act.URL = o.URL
-	ops, err := approving.OpsToRevoke(ctx, c.site, d, projectName, act)
+	ops, err := approving.OpsToRevoke(ctx, c.client, d, projectName, act)
 	if err != nil {
 		return refusedIsFailed(err)
 	}
 	for _, act.Op = range ops {
-		written, err := approving.Revoke(ctx, h.newStage(), c.site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(projectName)})
+		written, err := approving.Revoke(ctx, h.newStage(), c.client, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(projectName)})
 		if err != nil {
 			return err
 		}

@@ -76,7 +76,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 		return err
 	}
 	defer remove()
-	l := &rootsListing{RootsOptions: o, stage: h.newStage(), in: planning.PlanInput{Site: c.site, RunDir: dir, Progress: h.out().progress}}
+	l := &rootsListing{RootsOptions: o, stage: h.newStage(), in: planning.PlanInput{Client: c.client, RunDir: dir, Progress: h.out().progress}}
 	l.rootsResult = rootsResult{Roots: []listedRoot{}, Undeclared: []string{}, Warnings: []string{}, Errors: []string{}}
 	if o.Check {
 		l.stage, _, err = h.stage(ctx, c, o.Run, defaultEnv)
@@ -84,9 +84,9 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 			return err
 		}
 	} else {
-		c.site.Clone.SkipMissingContent(func(missing *git.ContentError) { l.warn("this list may be incomplete: " + missing.Error()) })
+		c.client.Clone.SkipMissingContent(func(missing *git.ContentError) { l.warn("this list may be incomplete: " + missing.Error()) })
 	}
-	l.in.Head, err = c.site.Clone.CommitWorkingTree(ctx, dir, h.Now())
+	l.in.Head, err = c.client.Clone.CommitWorkingTree(ctx, dir, h.Now())
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	if err != nil {
 		return err
 	}
-	checkout, release, err := repository.Borrow(ctx, c.site, l.in.Head, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, c.client, l.in.Head, filepath.Join(dir, "tree"))
 	if err != nil {
 		for _, warning := range l.Warnings { // a root may be in a missing submodule
 			h.out().warnf("%s", warning)
@@ -127,7 +127,7 @@ func (l *rootsListing) baseOf(ctx context.Context, c *checkout) (string, error) 
 	if err != nil {
 		return "", err
 	}
-	return c.site.Clone.MergeBase(ctx, base, l.in.Head)
+	return c.client.Clone.MergeBase(ctx, base, l.in.Head)
 }
 
 func (l *rootsListing) list(ctx context.Context) error {

@@ -22,7 +22,7 @@ import (
 // The apply stays due on the ledger until a job runs it, so a run that is skipped or replaced loses nothing.
 func (h *Host) startApply(ctx context.Context, c *checkout, where target, number int, mark record.Mark) error {
 	// Gitea 1.25 cancels the earlier run, and servers without concurrency groups run both.
-	if c.site.Repo.Instance.Kind == engine.Forgejo {
+	if c.client.Repo.Instance.Kind == engine.Forgejo {
 		if postponed, err := h.postpone(ctx, c, where, number, mark); err != nil || postponed {
 			return err
 		}
@@ -53,7 +53,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	if h.out().progress(text); number == 0 {
 		return true, nil
 	}
-	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
+	change, err := c.client.Forge.Change(ctx, c.client.Repo, number)
 	if err != nil {
 		return true, err
 	}
@@ -62,20 +62,20 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	}
 	// Posting the comment starts this job again. The marker keeps that job from posting it a second time.
 	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.projectName), mark.Commit, mark.News)
-	return true, publish.Postponed(ctx, c.site, number, marker, text)
+	return true, publish.Postponed(ctx, c.client, number, marker, text)
 }
 
 // applyActive reports whether a dispatched run is queued or running, or anything holds the lease.
 func (h *Host) applyActive(ctx context.Context, c *checkout, where target, file string) (bool, error) {
-	if c.site.Forge != nil && file != "" {
-		last, err := c.site.Forge.LastApply(ctx, c.site.Repo, forges.ApplyJob{File: file, Branch: where.branch})
+	if c.client.Forge != nil && file != "" {
+		last, err := c.client.Forge.LastApply(ctx, c.client.Repo, forges.ApplyJob{File: file, Branch: where.branch})
 		if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden || errors.Is(err, forges.ErrNotFound) {
 			h.out().progress("only the lease shows whether an apply is active: " + err.Error())
 		} else if err != nil || last.Running {
 			return last.Running, err
 		}
 	}
-	held, err := c.site.Leases.Read(ctx, project.LeaseKey(where.env, where.projectName))
+	held, err := c.client.Leases.Read(ctx, project.LeaseKey(where.env, where.projectName))
 	if err != nil || held == nil {
 		return false, err
 	}

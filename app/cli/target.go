@@ -36,7 +36,7 @@ type target struct {
 // commit. A declaration that is not readable is the stage's to report.
 func (h *Host) target(ctx context.Context, c *checkout, o CommonOptions, commit string) (target, error) {
 	t := target{env: o.Env, branch: o.Branch}
-	d, err := c.site.Declaration(ctx, commit)
+	d, err := c.client.Declaration(ctx, commit)
 	var problems project.Problems
 	switch {
 	case err == nil:
@@ -105,11 +105,11 @@ func (t *target) pickBranch(ctx context.Context, c *checkout) error {
 	}
 	candidates := []string{"main", "master"}
 	prefix := "refs/heads/"
-	if remote := c.site.Clone.Remote(); remote != "" {
+	if remote := c.client.Clone.Remote(); remote != "" {
 		prefix = "refs/remotes/" + remote + "/"
 	}
 	for _, name := range candidates {
-		_, err := c.site.Clone.Resolve(ctx, prefix+name)
+		_, err := c.client.Clone.Resolve(ctx, prefix+name)
 		if err == nil {
 			t.branch = name
 			return nil

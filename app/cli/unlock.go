@@ -30,7 +30,7 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	var done guards.UnlockedGroup
 	st := h.newStage()
 	err = h.whenFree(ctx, func() (err error) {
-		done, err = guards.UnlockGroup(ctx, st, c.site, o.Mark, by, o.URL)
+		done, err = guards.UnlockGroup(ctx, st, c.client, o.Mark, by, o.URL)
 		return err
 	})
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {

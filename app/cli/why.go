@@ -30,7 +30,7 @@ func Why(ctx context.Context, h *Host, o WhyOptions) error {
 	if err != nil {
 		return err
 	}
-	history, err := auditing.Changes(ctx, c.site, current, auditing.Filter{Env: o.Env, Root: o.Root, Address: o.Address, EveryProject: true})
+	history, err := auditing.Changes(ctx, c.client, current, auditing.Filter{Env: o.Env, Root: o.Root, Address: o.Address, EveryProject: true})
 	if err != nil {
 		return &ExitError{Code: Failed, Err: err}
 	}
@@ -45,7 +45,7 @@ func Why(ctx context.Context, h *Host, o WhyOptions) error {
 	if err != nil || len(history.Changes) > 0 {
 		return err
 	}
-	all, err := auditing.Changes(ctx, c.site, current, auditing.Filter{EveryProject: true})
+	all, err := auditing.Changes(ctx, c.client, current, auditing.Filter{EveryProject: true})
 	return &ExitError{Code: Failed, Err: cmp.Or(err, noChanges(o.Address, all.Changes))}
 }
 

@@ -12,8 +12,8 @@ import (
 // WithContents returns p with the components, vars and list of environments that commit declares. Who may approve still
 // comes from p, which may be from a newer commit. p is unchanged if commit lacks the environment (declared is then false),
 // or has an invalid declaration, which planning reports.
-func WithContents(ctx context.Context, site *repository.Site, p Policy, commit string) (_ Policy, declared bool, err error) {
-	d, err := site.Declaration(ctx, commit)
+func WithContents(ctx context.Context, client *repository.Client, p Policy, commit string) (_ Policy, declared bool, err error) {
+	d, err := client.Declaration(ctx, commit)
 	if errors.Is(err, project.ErrNoDeclaration) {
 		return p, false, nil
 	}

@@ -82,9 +82,9 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 }
 
 // InForce tightens a policy with the central rules, and with earlier settings whose change nobody has approved.
-func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, projectName string) (Policy, error) {
-	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, projectName)
-	return Under(Beside(p, held...), repository.Enforced(site, p.Env.Name)), err
+func InForce(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, p Policy, projectName string) (Policy, error) {
+	held, err := repository.HeldDeclarations(ctx, client, snap, p.Env, projectName)
+	return Under(Beside(p, held...), repository.Enforced(client, p.Env.Name)), err
 }
 
 // Under tightens a policy with central rules.
@@ -203,7 +203,7 @@ func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, 
 
 // CurrentRule returns a merged pull request's review rule, with its current reviews and its recorded
 // authors.
-func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Merge) (*gate.ReviewRule, error) {
+func CurrentRule(ctx context.Context, s *repository.Client, p Policy, m record.Merge) (*gate.ReviewRule, error) {
 	if !p.ReviewRules {
 		return nil, nil
 	}

@@ -12,7 +12,7 @@ import (
 // ManualGates are the gates of a run that has no pull request: a release, a fan-out, a run or an Op.
 type ManualGates struct {
 	*stage.Stage
-	Site    *repository.Site
+	Client  *repository.Client
 	Project string
 	Policy  Policy
 	Binds   *project.Declaration  // the trusted declaration
@@ -33,9 +33,9 @@ func (m ManualGates) Question(op, name string, d digest.Digest, description stri
 	q := GateQuery(m.Stage, p, op, d)
 	q.Rule = rule
 	review := m.review()
-	who := m.Site.Approvers(p.Env, review)
+	who := m.Client.Approvers(p.Env, review)
 	repository.WithoutOwners(who)
-	return Question{Site: m.Site, Project: m.Project, Query: q, Approvers: who, Description: description, review: review, unknownAuthors: m.Authors.Unknown}
+	return Question{Client: m.Client, Project: m.Project, Query: q, Approvers: who, Description: description, review: review, unknownAuthors: m.Authors.Unknown}
 }
 
 // review returns the review rule for some roots, or for all. It is nil if the rule is off.

@@ -128,7 +128,7 @@ func (m ManualGates) Owners(component, commit string, plan cover.Side) Question 
 	q := m.Question(component, applygates.OwnersName(member), plan.Doc.Digest, "owners and policies of "+member)
 	q.Plan = &gate.Plan{Side: plan, Nothing: map[string]bool{}}
 	q.review = m.review(member)
-	q.Approvers = m.Site.Approvers(m.Policy.Env, q.review)
+	q.Approvers = m.Client.Approvers(m.Policy.Env, q.review)
 	repository.SetPlanned(q.Approvers, func() (string, error) { return commit, nil })
 	return q
 }

@@ -17,7 +17,7 @@ import (
 
 // Question asks whether one gate is open for the plan with one digest.
 type Question struct {
-	Site        *repository.Site
+	Client      *repository.Client
 	Project     string
 	Query       gate.Query
 	Approvers   *repository.Approvers
@@ -104,11 +104,11 @@ func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
 		}
 		return all, nil
 	}
-	site := questions[0].Site
+	client := questions[0].Client
 	if slices.ContainsFunc(questions, func(q Question) bool { return q.Optional }) { // an offer works only with its stored plan
-		return outcomes, repository.Pushed(site.Ledger.Update(ctx, "Offered plans", decideAll))
+		return outcomes, repository.Pushed(client.Ledger.Update(ctx, "Offered plans", decideAll))
 	}
-	written, err := site.Ledger.Update(ctx, "Pending gate record", decideAll)
+	written, err := client.Ledger.Update(ctx, "Pending gate record", decideAll)
 	outcomes[0].Warning = written.Warning
 	return outcomes, err
 }
@@ -158,7 +158,7 @@ func (q Question) coveredByEarlier(ctx context.Context) (closed Outcome, _ error
 		return closed, nil
 	}
 	prefix := project.LedgerPrefix(q.Project)
-	snap, err := q.Site.Ledger.Snapshot(ctx)
+	snap, err := q.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return closed, err
 	}

@@ -21,13 +21,13 @@ import (
 // StateLocks locates one environment's lock record in a ledger.
 type StateLocks struct {
 	st          *stage.Stage
-	site        *repository.Site
+	client      *repository.Client
 	prefix, env string
 }
 
 // StateLocksOf returns the locks of one project in one environment.
-func StateLocksOf(st *stage.Stage, site *repository.Site, projectName, env string) StateLocks {
-	return StateLocks{st, site, project.LedgerPrefix(projectName), env}
+func StateLocksOf(st *stage.Stage, client *repository.Client, projectName, env string) StateLocks {
+	return StateLocks{st, client, project.LedgerPrefix(projectName), env}
 }
 
 // ReadGroupLocks reads an environment's lock record.
@@ -72,7 +72,7 @@ func (g GroupsUnreadableError) Error() string {
 
 // Read fetches the current record.
 func (at StateLocks) Read(ctx context.Context) (record.Groups, error) {
-	snap, err := at.site.Ledger.Snapshot(ctx)
+	snap, err := at.client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return record.Groups{}, err
 	}
@@ -82,7 +82,7 @@ func (at StateLocks) Read(ctx context.Context) (record.Groups, error) {
 // Update changes and pushes the record. It refuses an unreadable result, which could never be
 // unlocked.
 func (at StateLocks) Update(ctx context.Context, message string, move func(*record.Groups) (changed bool)) error {
-	return repository.Pushed(at.site.Ledger.Update(ctx, message, func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(at.client.Ledger.Update(ctx, message, func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		groups, err := ReadGroupLocks(snap, at.prefix, at.env)
 		if err != nil || !move(&groups) {
 			return nil, err

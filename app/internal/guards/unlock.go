@@ -23,8 +23,8 @@ type UnlockedGroup struct {
 // UnlockGroup releases a lock and invalidates its journal or unpushed state. The user asserts that the
 // current states are correct. It returns *lease.Held if the environment is busy, and a Refusal for
 // an unknown ID.
-func UnlockGroup(ctx context.Context, st *stage.Stage, site *repository.Site, lockID, by, url string) (UnlockedGroup, error) {
-	snap, err := site.Ledger.Snapshot(ctx)
+func UnlockGroup(ctx context.Context, st *stage.Stage, client *repository.Client, lockID, by, url string) (UnlockedGroup, error) {
+	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return UnlockedGroup{}, err
 	}
@@ -35,9 +35,9 @@ func UnlockGroup(ctx context.Context, st *stage.Stage, site *repository.Site, lo
 	if !ok {
 		return UnlockedGroup{}, noSuchLock(lockID)
 	}
-	err = st.WithLease(ctx, site, found.Env, found.Project, func(*lease.Lease) error {
+	err = st.WithLease(ctx, client, found.Env, found.Project, func(*lease.Lease) error {
 		was := false
-		err := StateLocksOf(st, site, found.Project, found.Env).Update(ctx, "Group unlocked", func(groups *record.Groups) bool {
+		err := StateLocksOf(st, client, found.Project, found.Env).Update(ctx, "Group unlocked", func(groups *record.Groups) bool {
 			was = groups.Release(lockID, by, gate.Timestamp(st.Now()), url)
 			return was
 		})

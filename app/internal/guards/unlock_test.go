@@ -16,9 +16,9 @@ import (
 // written.
 func TestUnlockSkipsUnreadableRecords(t *testing.T) {
 	t.Parallel()
-	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
+	client, ctx := stagetest.NewClient(t, gittest.Bare(t)), t.Context()
 	open := record.Groups{Env: "staging", Open: []record.OpenGroup{{ID: "0123456789ab", Members: []string{"net"}, Commit: strings.Repeat("c", 40)}}}
-	_, err := site.Ledger.Update(ctx, "Groups", func(*ledger.Snapshot) ([]ledger.File, error) {
+	_, err := client.Ledger.Update(ctx, "Groups", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{
 			{Path: record.GroupsPath("", "prod"), Content: []byte("{}")},
 			{Path: record.GroupsPath("_members/web/", "staging"), Content: open.JSON()},
@@ -27,7 +27,7 @@ func TestUnlockSkipsUnreadableRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	snap, err := site.Ledger.Snapshot(ctx)
+	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestUnlockSkipsUnreadableRecords(t *testing.T) {
 	if broken, is := errors.AsType[GroupsUnreadableError](err); ok || !is || broken.path != record.GroupsPath("", "prod") {
 		t.Errorf("of a group that no other record has there is %v, %v", ok, err)
 	}
-	at := StateLocks{&stage.Stage{}, site, "_members/web/", "staging"}
+	at := StateLocks{&stage.Stage{}, client, "_members/web/", "staging"}
 	err = at.Update(ctx, "Groups", func(g *record.Groups) bool {
 		return g.Begin(record.OpenGroup{ID: "0123456789cd", Members: []string{"a\x1b[2J"}, Commit: strings.Repeat("c", 40)})
 	})

@@ -96,7 +96,7 @@ func ResolveIdle(ctx context.Context, s *Client, byRoot map[string]record.Idle) 
 	return byRoot, nil
 }
 
-func (s *Site) resolveAgain(ctx context.Context, m record.Merge) ([]string, error) {
+func (s *Client) resolveAgain(ctx context.Context, m record.Merge) ([]string, error) {
 	var found forges.Authors
 	change, err := s.Forge.Change(ctx, s.Repo, *m.PR)
 	if err == nil {
@@ -136,7 +136,7 @@ func WithMapped(ctx context.Context, s *Client, branch string, authors []string)
 
 // mappedByServer replaces unknown email addresses using the central rules. final reports that x-bot.authors does not
 // count.
-func (s *Site) mappedByServer(authors []string) (_ []string, final bool) {
+func (s *Client) mappedByServer(authors []string) (_ []string, final bool) {
 	owners, final := Central(s).Authors()
 	if len(owners) == 0 {
 		return authors, final
@@ -147,7 +147,7 @@ func (s *Site) mappedByServer(authors []string) (_ []string, final bool) {
 
 // heldOnBranch returns the earlier declarations whose approval settings are still in force in any environment of a
 // branch.
-func (s *Site) heldOnBranch(ctx context.Context, b Bound, branch string) (all []*project.Declaration, _ error) {
+func (s *Client) heldOnBranch(ctx context.Context, b Bound, branch string) (all []*project.Declaration, _ error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return nil, err

@@ -18,8 +18,8 @@ import (
 // Approvers reads what a gate needs to know about approvers from the forge. It caches accounts,
 // so create one per decision. It is not safe for concurrent use.
 type Approvers struct {
-	site  *Site
-	rules gate.Approvers
+	client *Client
+	rules  gate.Approvers
 	// unreadPull is the pull request whose reviewers have yet to be read for the review rule, or 0.
 	unreadPull int
 	noOwners   bool
@@ -28,8 +28,8 @@ type Approvers struct {
 }
 
 // Approvers returns the approvers of an environment. rule is nil if the review rule is off.
-func (s *Site) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
-	a := &Approvers{site: s, rules: gate.Approvers{Env: env, Review: rule, CheckReviews: true}}
+func (s *Client) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
+	a := &Approvers{client: s, rules: gate.Approvers{Env: env, Review: rule, CheckReviews: true}}
 	if instance := s.Repo.Instance; s.Forge != nil {
 		a.rules.Forge = &gate.Forge{Host: instance.Host, Repo: s.Repo.FullName(), Placeholder: instance.Principal("<you>"), Accounts: map[string]gate.Account{}, Names: map[int64]string{}}
 	}
@@ -38,7 +38,7 @@ func (s *Site) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
 
 // ApproversOf returns the review rule and the approvers of a pull request whose authors are
 // known. Its reviews are read only if there is an approval to check.
-func (s *Site) ApproversOf(env project.Env, number int, authors []string) (*gate.ReviewRule, *Approvers) {
+func (s *Client) ApproversOf(env project.Env, number int, authors []string) (*gate.ReviewRule, *Approvers) {
 	rule := applygates.AuthorsRule(authors)
 	rule.NeedReview = true
 	who := s.Approvers(env, new(*rule))
@@ -78,7 +78,7 @@ func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) 
 		return a.rules, nil
 	}
 	// Reviews are not cached, because not every dismissal sends a webhook.
-	reviews, err := ApprovingReviews(ctx, a.site.Forge, a.site.Repo, reviewed)
+	reviews, err := ApprovingReviews(ctx, a.client.Forge, a.client.Repo, reviewed)
 	a.rules.Forge.Reviews = nil
 	for _, review := range reviews {
 		a.rules.Forge.Reviews = append(a.rules.Forge.Reviews, review.ID)
@@ -90,14 +90,14 @@ func (a *Approvers) readReviewers(ctx context.Context) error {
 	if a.unreadPull == 0 {
 		return nil
 	}
-	if a.site.reviewers == nil {
-		reviewers, err := a.site.CurrentReviewers(ctx, a.unreadPull)
+	if a.client.reviewers == nil {
+		reviewers, err := a.client.CurrentReviewers(ctx, a.unreadPull)
 		if err != nil {
 			return err
 		}
-		a.site.reviewers = &reviewers
+		a.client.reviewers = &reviewers
 	}
-	a.rules.Review.Reviewers, a.unreadPull = *a.site.reviewers, 0
+	a.rules.Review.Reviewers, a.unreadPull = *a.client.reviewers, 0
 	return nil
 }
 
@@ -110,7 +110,7 @@ func (a *Approvers) readAccount(ctx context.Context, principal string) error {
 // cannot write.
 func (a *Approvers) readPerson(ctx context.Context, r gate.Record) (string, error) {
 	forge := a.rules.Forge
-	instance := a.site.Repo.Instance
+	instance := a.client.Repo.Instance
 	login, ours := instance.Login(r.ResolvedBy)
 	if forge == nil || !ours {
 		return r.ResolvedBy, nil
@@ -121,7 +121,7 @@ func (a *Approvers) readPerson(ctx context.Context, r gate.Record) (string, erro
 	if _, cached := forge.Accounts[r.ResolvedBy]; cached && r.Account == 0 {
 		return r.ResolvedBy, nil
 	}
-	who, permission, err := AccessOf(ctx, a.site.Forge, a.site.Repo, engine.Actor{ID: r.Account, Login: login})
+	who, permission, err := AccessOf(ctx, a.client.Forge, a.client.Repo, engine.Actor{ID: r.Account, Login: login})
 	if err != nil {
 		return "", err
 	}
@@ -160,7 +160,7 @@ func (a *Approvers) readTeams(ctx context.Context, account *gate.Account, princi
 }
 
 func (a *Approvers) readList(ctx context.Context, account *gate.Account, principal string, list []string) error {
-	instance := a.site.Repo.Instance
+	instance := a.client.Repo.Instance
 	login, _ := instance.Login(principal)
 	for _, entry := range list {
 		org, team, isTeam := instance.Team(entry)
@@ -170,7 +170,7 @@ func (a *Approvers) readList(ctx context.Context, account *gate.Account, princip
 		if !isTeam || account.Listed(principal, list) || slices.Contains(a.outside, [2]string{principal, entry}) {
 			continue
 		}
-		switch member, err := a.site.Forge.TeamMember(ctx, org, team, login); {
+		switch member, err := a.client.Forge.TeamMember(ctx, org, team, login); {
 		case err != nil:
 			return err
 		case member:
@@ -183,7 +183,7 @@ func (a *Approvers) readList(ctx context.Context, account *gate.Account, princip
 }
 
 // CanWrite reports whether an account has write permission on the repository.
-func CanWrite(ctx context.Context, s *Site, login string) (bool, error) {
+func CanWrite(ctx context.Context, s *Client, login string) (bool, error) {
 	permission, err := PermissionOf(ctx, s.Forge, s.Repo, login)
 	return permission == forges.Write || permission == forges.Admin, err
 }

@@ -43,12 +43,12 @@ func TestAnApproverMustBeOnEveryList(t *testing.T) {
 		"on one list of two":       {project.Env{Approvers: []string{"github:alice"}, AlsoApprovers: [][]string{{"github:bob"}}}, false},
 		"on both, one by the team": {project.Env{Approvers: []string{"github:alice"}, AlsoApprovers: [][]string{{"github:@org/ops"}}}, true},
 	} {
-		site := &Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: people{}}
+		client := &Client{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: people{}}
 		want := gate.CodeNotListed
 		if c.want {
 			want = ""
 		}
-		if reason, err := CheckApprover(t.Context(), site.Approvers(c.env, nil), "github:alice"); reason.Code != want || err != nil {
+		if reason, err := CheckApprover(t.Context(), client.Approvers(c.env, nil), "github:alice"); reason.Code != want || err != nil {
 			t.Errorf("%s: got %+v, %v; want %q", name, reason, err, want)
 		}
 	}
@@ -80,8 +80,8 @@ func (f *countingForge) TeamMember(ctx context.Context, org, team, login string)
 func TestAnApproverIsReadOnceAndAFailedReadIsAnError(t *testing.T) {
 	t.Parallel()
 	forge := &countingForge{err: errors.New("unavailable")}
-	site := &Site{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: forge}
-	who := site.Approvers(project.Env{Approvers: []string{"github:@org/ops", "github:@org/dev"}}, nil)
+	client := &Client{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: forge}
+	who := client.Approvers(project.Env{Approvers: []string{"github:@org/ops", "github:@org/dev"}}, nil)
 	approvals := []gate.Record{{ResolvedBy: "github:alice"}, {ResolvedBy: "gitlab:alice"}, {ResolvedBy: "github:alice"}}
 	if _, err := ReadApprovers(t.Context(), who, approvals); !errors.Is(err, forge.err) {
 		t.Errorf("ReadApprovers: %v", err)

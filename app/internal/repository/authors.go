@@ -16,7 +16,7 @@ import (
 )
 
 // ReviewRule reads a pull request's authors and reviewers.
-func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
+func (s *Client) ReviewRule(ctx context.Context, change engine.Change, base string) (*gate.ReviewRule, error) {
 	authors, err := s.Authors(ctx, change, base)
 	if err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func (s *Site) ReviewRule(ctx context.Context, change engine.Change, base string
 
 // CurrentReviewers returns the principals with a valid approving review; none if the forge has no
 // reviews.
-func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, error) {
+func (s *Client) CurrentReviewers(ctx context.Context, number int) ([]string, error) {
 	reviews, err := s.Forge.Reviews(ctx, s.Repo, number)
 	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
 		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
@@ -46,7 +46,7 @@ func (s *Site) CurrentReviewers(ctx context.Context, number int) ([]string, erro
 
 // Authors returns the principals who wrote a change. An address without a known account has the prefix
 // "unresolved:".
-func (s *Site) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
+func (s *Client) Authors(ctx context.Context, change engine.Change, base string) ([]string, error) {
 	known, err := s.pullAccounts(ctx, change, base)
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 }
 
 // openers returns the logins of the account that opened a pull request and, if that is a coding agent, of the person who asked it to.
-func (s *Site) openers(ctx context.Context, change engine.Change) ([]string, error) {
+func (s *Client) openers(ctx context.Context, change engine.Change) ([]string, error) {
 	logins := []string{change.Author.Login}
 	agents, ok := s.Forge.(forges.CodingAgents)
 	if !ok {
@@ -77,7 +77,7 @@ func (s *Site) openers(ctx context.Context, change engine.Change) ([]string, err
 }
 
 // pullAccounts returns the accounts in a pull request's commits. With an error, it returns those that it has read.
-func (s *Site) pullAccounts(ctx context.Context, change engine.Change, base string) (forges.Authors, error) {
+func (s *Client) pullAccounts(ctx context.Context, change engine.Change, base string) (forges.Authors, error) {
 	known, err := s.Forge.Authors(ctx, s.Repo, change.Number)
 	if err != nil {
 		return known, fmt.Errorf("reading who wrote #%d: %w", change.Number, err)
@@ -114,7 +114,7 @@ func (s *Site) pullAccounts(ctx context.Context, change engine.Change, base stri
 
 // CommitAuthors lists the author, committer and co-authors of one commit in the form that
 // Authors uses. It returns forges.ErrNotSupported without a forge.
-func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
+func (s *Client) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
 	found, err := s.commitAccounts(ctx, sha)
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func PushAuthors(ctx context.Context, s *Client, pushed git.Commit) (authors []s
 	return authors, nil
 }
 
-func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
+func (s *Client) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
 	if s.Forge == nil {
 		return forges.Authors{}, fmt.Errorf("reading the authors of %s: %w", sha, forges.ErrNotSupported)
 	}
@@ -164,7 +164,7 @@ func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, 
 }
 
 // principals sorts authors and marks the addresses that name no account.
-func (s *Site) principals(authors forges.Authors) []string {
+func (s *Client) principals(authors forges.Authors) []string {
 	instance := s.Repo.Instance
 	out := []string{}
 	for _, login := range authors.Logins {

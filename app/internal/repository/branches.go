@@ -28,7 +28,7 @@ func Older(line []git.Commit, a, b string) bool {
 }
 
 // GreenSince reports whether a commit, or a later one on the branch, is green.
-func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, error) {
+func (s *Client) GreenSince(ctx context.Context, branch, commit string) (bool, error) {
 	_, line, err := s.History(ctx, branch)
 	if err != nil {
 		return false, err
@@ -39,13 +39,13 @@ func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, err
 
 // PlannedCommit returns the merge of head into base, from which a pull request's plan was made. It is "" if a force
 // push removed one of the commits.
-func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
+func (s *Client) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
 	commit, _, err := PlannedMerge(ctx, s, number, base, head)
 	return commit, err
 }
 
 // PlannedMerge is PlannedCommit with the files that conflict.
-func PlannedMerge(ctx context.Context, s *Site, number int, base, head string) (commit string, conflicts []string, err error) {
+func PlannedMerge(ctx context.Context, s *Client, number int, base, head string) (commit string, conflicts []string, err error) {
 	if !git.IsCommitID(base) || !git.IsCommitID(head) {
 		return "", nil, nil
 	}
@@ -65,7 +65,7 @@ func PlannedMerge(ctx context.Context, s *Site, number int, base, head string) (
 
 // History returns a fetched branch's tip and mainline, newest first. The slice is shared and must not be changed. An
 // environment has its own mainline; see MainlineOf.
-func (s *Site) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
+func (s *Client) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
 	if tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch)); err != nil {
 		return "", nil, err
 	}
@@ -78,7 +78,7 @@ func (s *Site) History(ctx context.Context, branch string) (tip string, line []g
 }
 
 // Refetch fetches a branch that this stage fetched before.
-func (s *Site) Refetch(ctx context.Context, branch string) error {
+func (s *Client) Refetch(ctx context.Context, branch string) error {
 	delete(s.fetched, branch)
 	return s.FetchBranch(ctx, branch)
 }
@@ -107,7 +107,7 @@ func SHAs(line []git.Commit) []string {
 }
 
 // CheckRuns reads the checks that decide whether a commit is green.
-func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]green.CheckRun, error) {
+func (s *Client) CheckRuns(ctx context.Context, g project.Green, sha string) ([]green.CheckRun, error) {
 	if g.OnMerge {
 		return nil, nil
 	}
@@ -120,13 +120,13 @@ func (s *Site) CheckRuns(ctx context.Context, g project.Green, sha string) ([]gr
 }
 
 // GreenTags are the ci tags of the clone, as the green package reads them.
-func (s *Site) GreenTags(ctx context.Context) ([]green.Tag, error) {
+func (s *Client) GreenTags(ctx context.Context) ([]green.Tag, error) {
 	return greenTags(s.Clone.CITags(ctx))
 }
 
 // BranchRef is the remote-tracking ref of a branch where there is a remote, and
 // the branch itself otherwise.
-func (s *Site) BranchRef(branch string) string {
+func (s *Client) BranchRef(branch string) string {
 	if remote := s.Clone.Remote(); remote != "" {
 		return "refs/remotes/" + remote + "/" + branch
 	}
@@ -134,7 +134,7 @@ func (s *Site) BranchRef(branch string) string {
 }
 
 // FetchBranch brings a branch and the ci tags up to date, removed tags included.
-func (s *Site) FetchBranch(ctx context.Context, branch string) error {
+func (s *Client) FetchBranch(ctx context.Context, branch string) error {
 	if s.Clone.Remote() == "" || s.fetched[branch] {
 		return nil
 	}
@@ -145,14 +145,14 @@ func (s *Site) FetchBranch(ctx context.Context, branch string) error {
 	return nil
 }
 
-func (s *Site) branchSpecs(branch string) []string {
+func (s *Client) branchSpecs(branch string) []string {
 	return []string{
 		"+refs/heads/" + branch + ":refs/remotes/" + s.Clone.Remote() + "/" + branch,
 		"+refs/tags/ci/*:refs/tags/ci/*",
 	}
 }
 
-func (s *Site) markFetched(branch string) {
+func (s *Client) markFetched(branch string) {
 	if s.fetched == nil {
 		s.fetched = map[string]bool{}
 	}
@@ -161,7 +161,7 @@ func (s *Site) markFetched(branch string) {
 
 // Look prefetches a branch and the ledger in one request, and reports whether it got both. After a failure, later reads
 // fetch again and return the error.
-func (s *Site) Look(ctx context.Context, branch string) (both bool) {
+func (s *Client) Look(ctx context.Context, branch string) (both bool) {
 	if s.Clone.Remote() == "" || s.Clone.Fetch(ctx, append(s.branchSpecs(branch), s.Ledger.Refspec())...) != nil {
 		return false
 	}
@@ -175,7 +175,7 @@ func (s *Site) Look(ctx context.Context, branch string) (both bool) {
 }
 
 // FetchForStage is FetchBranch for a stage that reads the ledger next. One fetch brings both.
-func FetchForStage(ctx context.Context, s *Site, branch string) error {
+func FetchForStage(ctx context.Context, s *Client, branch string) error {
 	if s.snap != nil || s.fetched[branch] {
 		return s.FetchBranch(ctx, branch)
 	}
@@ -187,7 +187,7 @@ func FetchForStage(ctx context.Context, s *Site, branch string) error {
 }
 
 // FetchWithLedger fetches a branch, the ci tags, the ledger and more refspecs, even if the stage has done so before.
-func FetchWithLedger(ctx context.Context, s *Site, branch string, more ...string) error {
+func FetchWithLedger(ctx context.Context, s *Client, branch string, more ...string) error {
 	if s.Clone.Remote() == "" {
 		return nil
 	}
@@ -201,7 +201,7 @@ func FetchWithLedger(ctx context.Context, s *Site, branch string, more ...string
 }
 
 // GoOn marks a branch as already fetched and, unless snap is nil, caches the ledger.
-func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
+func (s *Client) GoOn(branch string, snap *ledger.Snapshot) {
 	s.markFetched(branch)
 	if snap != nil {
 		s.snap = snap
@@ -209,7 +209,7 @@ func (s *Site) GoOn(branch string, snap *ledger.Snapshot) {
 }
 
 // TipOf fetches a branch and returns its tip, or ErrGone.
-func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
+func (s *Client) TipOf(ctx context.Context, branch string) (string, error) {
 	err := s.FetchBranch(ctx, branch)
 	tip := ""
 	if err == nil {
@@ -223,7 +223,7 @@ func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 
 // FetchTip fetches a branch unless the clone's copy of it already contains tip. Having the commit is not enough: after
 // a fast-forward it may be there only as a pull request's head.
-func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
+func (s *Client) FetchTip(ctx context.Context, branch, tip string) error {
 	if known, err := s.Clone.Resolve(ctx, s.BranchRef(branch)); err == nil {
 		if has, err := s.Clone.IsAncestor(ctx, tip, known); err == nil && has {
 			return nil
@@ -233,7 +233,7 @@ func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
 }
 
 // FetchHead fetches a pull request's head if the clone lacks it.
-func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
+func (s *Client) FetchHead(ctx context.Context, number int, head string) error {
 	if _, err := s.Clone.Resolve(ctx, head+"^{commit}"); err == nil {
 		return nil
 	}
@@ -242,7 +242,7 @@ func (s *Site) FetchHead(ctx context.Context, number int, head string) error {
 
 // Carriers lists the commits of a fetched branch from its tip down to a merge, whose applies include that merge, and
 // their green tags. The list is empty if the branch lacks the merge.
-func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
+func (s *Client) Carriers(ctx context.Context, branch, merge string) ([]git.Commit, green.Counting, error) {
 	_, line, err := s.History(ctx, branch)
 	if err != nil {
 		return nil, green.Counting{}, err

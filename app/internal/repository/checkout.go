@@ -47,7 +47,7 @@ func FindProject(w *project.Workspace, projectName string) (project.Project, err
 }
 
 // Checkout writes the files of commit under dir and reads the workspace.
-func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, error) {
+func (s *Client) Checkout(ctx context.Context, commit, dir string) (*Checkout, error) {
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
 		return nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
@@ -57,14 +57,14 @@ func (s *Site) Checkout(ctx context.Context, commit, dir string) (*Checkout, err
 	return s.load(commit, dir, tfscan.Known{})
 }
 
-// Borrow is Site.Checkout for work that applies nothing. It reuses the files and parsed code of an earlier checkout.
+// Borrow is Client.Checkout for work that applies nothing. It reuses the files and parsed code of an earlier checkout.
 // Unless there is an error, the caller must call release, which removes dir.
-func Borrow(ctx context.Context, s *Site, commit, dir string) (c *Checkout, release func(), err error) {
+func Borrow(ctx context.Context, s *Client, commit, dir string) (c *Checkout, release func(), err error) {
 	return BorrowBeside(ctx, s, nil, commit, dir)
 }
 
 // BorrowBeside is Borrow, but shares the parsed code that another checkout has in memory. other may be nil.
-func BorrowBeside(ctx context.Context, s *Site, other *Checkout, commit, dir string) (c *Checkout, release func(), err error) {
+func BorrowBeside(ctx context.Context, s *Client, other *Checkout, commit, dir string) (c *Checkout, release func(), err error) {
 	if err := MakeDir(filepath.Dir(dir)); err != nil {
 		return nil, nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
@@ -89,7 +89,7 @@ func BorrowBeside(ctx context.Context, s *Site, other *Checkout, commit, dir str
 	return c, release, nil
 }
 
-func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
+func (s *Client) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 	if err := os.Chmod(dir, 0o700); err != nil { //nolint:gosec // a directory
 		return nil, fmt.Errorf("checking out %s: %w", commit, err)
 	}
@@ -109,12 +109,12 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 }
 
 // Declaration reads the declaration as commit has it, without a checkout.
-func (s *Site) Declaration(ctx context.Context, commit string) (*project.Declaration, error) {
+func (s *Client) Declaration(ctx context.Context, commit string) (*project.Declaration, error) {
 	return loadDeclaration(ctx, s, commit, func(string, []byte) {})
 }
 
 // loadDeclaration passes each file that it reads to seen.
-func loadDeclaration(ctx context.Context, s *Site, commit string, seen func(name string, data []byte)) (*project.Declaration, error) {
+func loadDeclaration(ctx context.Context, s *Client, commit string, seen func(name string, data []byte)) (*project.Declaration, error) {
 	watched := func(read func(name string) ([]byte, bool, error)) func(string) ([]byte, bool, error) {
 		return func(name string) ([]byte, bool, error) {
 			data, found, err := read(name)

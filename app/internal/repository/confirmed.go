@@ -39,7 +39,7 @@ func confirmation(key []byte, projectName string, r gate.Record) string {
 // ReadConfirmed returns a function that reports whether the server has itself confirmed an approval or a waiver, for
 // [gate.Facts.Confirmed]. It is nil where a CI job decides the gate, so that the server's comments agree with that job.
 func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, projectName string, candidates []gate.Record) (func(gate.Record) bool, error) {
-	s := a.site
+	s := a.client
 	confirmOlder := s.wasAccepted
 	switch {
 	case len(rule.Central) > 0:
@@ -69,7 +69,7 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 
 // wasAccepted confirms an unsealed approval from a comment or a review, such as one from before the server lost its
 // database, if the accepted commit of the ledger already had it.
-func (s *Site) wasAccepted(ctx context.Context, projectName string, r gate.Record) (bool, error) {
+func (s *Client) wasAccepted(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	accepted, known, err := s.Ledger.AcceptedCommit(ctx)
 	if err != nil || !known {
 		return !known, err
@@ -79,7 +79,7 @@ func (s *Site) wasAccepted(ctx context.Context, projectName string, r gate.Recor
 
 // olderOnForge is wasAccepted under central rules. It confirms only an approval that the pull request still shows. A
 // review does not name its plan, so it confirms no ledger record that was added after the first central rule took effect.
-func (s *Site) olderOnForge(ctx context.Context, projectName string, r gate.Record) (bool, error) {
+func (s *Client) olderOnForge(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
 	if !ofPull || s.Forge == nil || s.server.Scans == nil {
 		return false, nil
@@ -102,11 +102,11 @@ func (s *Site) olderOnForge(ctx context.Context, projectName string, r gate.Reco
 
 // mayBeOf reports whether a review may have been given for a head. GitHub moves a review to the new head when
 // the branch is updated.
-func (s *Site) mayBeOf(review forges.Review, head string) bool {
+func (s *Client) mayBeOf(review forges.Review, head string) bool {
 	return s.Repo.Instance.Kind == engine.GitHub || cmp.Or(review.Commit, head) == head
 }
 
-func (s *Site) predatesRules(ctx context.Context, projectName string, r gate.Record) (bool, error) {
+func (s *Client) predatesRules(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	scan, err := s.server.Scans.Load(ctx)
 	if err != nil || scan == nil || scan.Accepted == "" {
 		return scan == nil, err
@@ -115,7 +115,7 @@ func (s *Site) predatesRules(ctx context.Context, projectName string, r gate.Rec
 }
 
 // hadLine reports whether a commit of the ledger already had a gate record.
-func (s *Site) hadLine(ctx context.Context, commit, projectName string, r gate.Record) (bool, error) {
+func (s *Client) hadLine(ctx context.Context, commit, projectName string, r gate.Record) (bool, error) {
 	if commit == "" || lacks(ctx, s, commit+"^{commit}") {
 		return false, nil
 	}
@@ -151,6 +151,6 @@ func asksFor(r gate.Record) func(command.Command) bool {
 	}
 }
 
-func (s *Site) isAccount(actor engine.Actor, r gate.Record) bool {
+func (s *Client) isAccount(actor engine.Actor, r gate.Record) bool {
 	return r.SamePerson(gate.Record{ResolvedBy: s.Repo.Instance.Principal(actor.Login), Account: actor.ID})
 }

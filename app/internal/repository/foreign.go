@@ -57,7 +57,7 @@ func ScanLedger(ctx context.Context, s *Client, snap *ledger.Snapshot) (central.
 }
 
 // hasScanned reports whether a scan includes a commit. Another replica may have scanned commits that this clone lacks.
-func (s *Site) hasScanned(ctx context.Context, scanned, commit string) (bool, error) {
+func (s *Client) hasScanned(ctx context.Context, scanned, commit string) (bool, error) {
 	if scanned == commit || commit == "" || scanned == "" {
 		return scanned == commit || commit == "", nil
 	}
@@ -69,7 +69,7 @@ func (s *Site) hasScanned(ctx context.Context, scanned, commit string) (bool, er
 	return s.Clone.IsAncestor(ctx, commit, scanned)
 }
 
-func (s *Site) scanUpTo(ctx context.Context, scan *central.Scan, tip string) error {
+func (s *Client) scanUpTo(ctx context.Context, scan *central.Scan, tip string) error {
 	commits, err := s.Ledger.Unsealed(ctx, scan.Tip, tip)
 	if err != nil {
 		return err

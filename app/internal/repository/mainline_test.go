@@ -39,8 +39,8 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 		record.MergePath("", "prod", ids["first"]): []byte("{}"),
 		record.AppliesPath("", "dev", ids["own"]):  []byte("{}"),
 	}})
-	site := stagetest.NewSite(t, remote)
-	stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "main", "+refs/heads/long:refs/remotes/origin/long"))
+	client := stagetest.NewClient(t, remote)
+	stagetest.Must(t, repository.FetchWithLedger(t.Context(), client, "main", "+refs/heads/long:refs/remotes/origin/long"))
 
 	check := func(what, want string, line []git.Commit, err error) {
 		t.Helper()
@@ -74,26 +74,26 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 			if walk.Max > 0 {
 				walk.Max += above
 			}
-			line, err := repository.MainlineOf(site, nil, tt.env, "").Walk(t.Context(), tip, walk)
+			line, err := repository.MainlineOf(client, nil, tt.env, "").Walk(t.Context(), tip, walk)
 			stagetest.Must(t, err)
 			check(fmt.Sprintf("%s, below %d merges", name, above), tt.want, line[above:], nil)
 		}
 	}
-	second, err := site.Clone.Commit(t.Context(), ids["second"])
+	second, err := client.Clone.Commit(t.Context(), ids["second"])
 	stagetest.Must(t, err)
 	for after, want := range map[time.Duration]string{
 		0:               whole, // update is as old as second
 		time.Minute:     "head>update",
 		2 * time.Minute: "",
 	} {
-		line, err := repository.MainlineOf(site, nil, "prod", "").Recent(t.Context(), ids["head"], second.CommitterTime.Add(after))
+		line, err := repository.MainlineOf(client, nil, "prod", "").Recent(t.Context(), ids["head"], second.CommitterTime.Add(after))
 		check(fmt.Sprint("recent by ", after), want, line, err)
 	}
-	line, err := repository.MainlineOf(site, nil, "new", "").Through(ids["first"]).Walk(t.Context(), ids["head"], git.Walk{})
+	line, err := repository.MainlineOf(client, nil, "new", "").Through(ids["first"]).Walk(t.Context(), ids["head"], git.Walk{})
 	check("through a commit without a record", whole, line, err)
-	_, line, err = site.History(t.Context(), "main")
+	_, line, err = client.History(t.Context(), "main")
 	check("the branch's", whole, line, err)
-	_, line, err = (&repository.Site{Clone: site.Clone}).History(t.Context(), "main")
+	_, line, err = (&repository.Client{Clone: client.Clone}).History(t.Context(), "main")
 	check("without a ledger", "head>update update>own own>start start>", line, err)
 }
 
@@ -102,14 +102,14 @@ func TestALongMainlineFollowsNewRecordsAndMerges(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	tip := addMerges(t, remote, gittest.Write(t, remote, gittest.Commit{Branch: "main"}), 300)
-	site := stagetest.NewSite(t, remote)
+	client := stagetest.NewClient(t, remote)
 	passes := func(env, recorded string) bool {
 		t.Helper()
 		gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{record.MergePath("", env, recorded): []byte("{}")}})
-		stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "long"))
-		snap, err := site.Ledger.Fetched(t.Context())
+		stagetest.Must(t, repository.FetchWithLedger(t.Context(), client, "long"))
+		snap, err := client.Ledger.Fetched(t.Context())
 		stagetest.Must(t, err)
-		line, err := repository.MainlineOf(site, snap, env, "").Of(t.Context(), "long")
+		line, err := repository.MainlineOf(client, snap, env, "").Of(t.Context(), "long")
 		stagetest.Must(t, err)
 		return repository.IndexOf(line, recorded) >= 0
 	}

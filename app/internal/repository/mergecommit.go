@@ -17,7 +17,7 @@ const (
 
 // MergeCommit returns the last commit that a merged pull request added to its base branch.
 // After a fast-forward merge train, GitLab names the head although it merged a rebased copy.
-func MergeCommit(ctx context.Context, s *Site, change engine.Change) (string, error) {
+func MergeCommit(ctx context.Context, s *Client, change engine.Change) (string, error) {
 	if s.Repo.Instance.Kind != engine.GitLab || change.MergeCommit != change.Head {
 		return change.MergeCommit, nil
 	}
@@ -42,7 +42,7 @@ func MergeCommit(ctx context.Context, s *Site, change engine.Change) (string, er
 }
 
 // OwnCommits identifies the commits of a pull request that base does not have.
-func OwnCommits(ctx context.Context, s *Site, change engine.Change, base string) ([]string, error) {
+func OwnCommits(ctx context.Context, s *Client, change engine.Change, base string) ([]string, error) {
 	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return nil, err
 	}

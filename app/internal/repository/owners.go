@@ -20,7 +20,7 @@ func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, projec
 	if a.noOwners {
 		return nil, false, nil
 	}
-	rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, projectName)
+	rules, err := ReadRules(ctx, a.client, snap, a.rules.Env, projectName)
 	commit := ""
 	if err == nil && rules.ByRoot() && a.planned != nil {
 		commit, err = a.planned()
@@ -62,11 +62,11 @@ func CheckAct(ctx context.Context, a *Approvers, projectName string, act gate.Ap
 		needs = slices.DeleteFunc(slices.Clone(needs), func(n gate.Need) bool { return n.Finding != act.Waives })
 		refusal = gate.WhyNoWaiver(act, needs)
 	} else if act.Waives == "" {
-		snap, err := a.site.Snapshot(ctx)
+		snap, err := a.client.Snapshot(ctx)
 		if err != nil {
 			return refusal, err
 		}
-		rules, err := ReadRules(ctx, a.site, snap, a.rules.Env, projectName)
+		rules, err := ReadRules(ctx, a.client, snap, a.rules.Env, projectName)
 		if needs = []gate.Need{{Owners: rules.Owners()}}; err != nil {
 			return refusal, err
 		}

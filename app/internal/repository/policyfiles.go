@@ -92,7 +92,7 @@ func contentOf(ctx context.Context, s *Client, c project.Check) (string, error) 
 // WritePolicy writes the files that a check lists or links to, and no others, because only those need its
 // owners' approval.
 func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) error {
-	w := policyWriter{site: s, commit: c.Commit, dir: dir}
+	w := policyWriter{client: s, commit: c.Commit, dir: dir}
 	defer func() { _ = git.RemoveWorktree(w.whole()) }()
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // the sandbox's user reads it
 		return err
@@ -118,7 +118,7 @@ func WritePolicy(ctx context.Context, s *Client, c project.Check, dir string) er
 }
 
 type policyWriter struct {
-	site        *Client
+	client      *Client
 	commit, dir string
 	links       map[string]string
 }
@@ -136,7 +136,7 @@ func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
 	}
 	switch _, missing := os.Lstat(to); {
 	case e.Type == "tree":
-		entries, err := w.site.Clone.ListTree(ctx, w.commit, e.Path)
+		entries, err := w.client.Clone.ListTree(ctx, w.commit, e.Path)
 		for _, below := range entries {
 			err = errors.Join(err, w.write(ctx, below))
 		}
@@ -145,7 +145,7 @@ func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
 		return nil
 	case e.Type == "commit":
 		if _, err := os.Stat(w.whole()); err != nil {
-			if err := w.site.Clone.Worktree(ctx, w.commit, w.whole()); err != nil {
+			if err := w.client.Clone.Worktree(ctx, w.commit, w.whole()); err != nil {
 				return err
 			}
 		}
@@ -157,6 +157,6 @@ func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
 		}
 		return os.Symlink(target, to)
 	}
-	data, err := w.site.Clone.ReadBlob(ctx, e.OID)
+	data, err := w.client.Clone.ReadBlob(ctx, e.OID)
 	return errors.Join(err, os.WriteFile(to, data, 0o755)) //nolint:gosec // it may be a script
 }

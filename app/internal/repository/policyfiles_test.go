@@ -56,17 +56,17 @@ func linkedPolicy(t *testing.T, more ...map[string]string) (content, dir, warnin
 	must(err)
 	t.Cleanup(clone.Close)
 	must(clone.Fetch(t.Context(), "+refs/heads/*:refs/heads/*"))
-	site, commit := &Site{Clone: clone}, strings.TrimSpace(gittest.Run(t, work, "rev-parse", "HEAD"))
-	d, err := site.Declaration(t.Context(), commit)
+	client, commit := &Client{Clone: clone}, strings.TrimSpace(gittest.Run(t, work, "rev-parse", "HEAD"))
+	d, err := client.Declaration(t.Context(), commit)
 	must(err)
 	check := d.Bot.Rules[0].Check
 	check.Commit, dir = commit, filepath.Join(t.TempDir(), "policy")
-	content, err = contentOf(t.Context(), site, check)
+	content, err = contentOf(t.Context(), client, check)
 	must(err)
 	w, err := declare.Options{}.Load(work)
 	must(err)
 	warnings = strings.Join(declare.RuleWarnings(work, &project.Workspace{Declaration: w.Declaration}), "\n")
-	return content, dir, warnings, WritePolicy(t.Context(), site, check, dir)
+	return content, dir, warnings, WritePolicy(t.Context(), client, check, dir)
 }
 
 func TestAPolicyFollowsLinks(t *testing.T) {

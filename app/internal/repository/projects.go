@@ -10,7 +10,7 @@ import (
 )
 
 // Projects returns the names of a commit's workspace projects, without a checkout. That of the top directory is "".
-func (s *Site) Projects(ctx context.Context, commit string, d *project.Declaration) ([]string, error) {
+func (s *Client) Projects(ctx context.Context, commit string, d *project.Declaration) ([]string, error) {
 	projects, err := declare.Projects(d, func(dir string) ([]declare.Entry, error) {
 		found, err := s.Clone.ListTree(ctx, commit, dir)
 		entries := make([]declare.Entry, len(found))
@@ -47,7 +47,7 @@ func Undeclared() Bound {
 }
 
 // BoundAt reads a commit's declaration. An invalid one is an error.
-func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
+func (s *Client) BoundAt(ctx context.Context, commit string) (Bound, error) {
 	d, err := s.Declaration(ctx, commit)
 	if err != nil {
 		return Bound{}, err
@@ -57,7 +57,7 @@ func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
 }
 
 // Bound is like BoundAt, but returns Undeclared for an invalid declaration.
-func (s *Site) Bound(ctx context.Context, tip string) (Bound, error) {
+func (s *Client) Bound(ctx context.Context, tip string) (Bound, error) {
 	b, err := s.BoundAt(ctx, tip)
 	if err != nil && ForUser(err) != nil {
 		return Undeclared(), nil //nolint:nilerr // invalid content counts as missing
@@ -66,7 +66,7 @@ func (s *Site) Bound(ctx context.Context, tip string) (Bound, error) {
 }
 
 // BoundNow returns a branch's current declaration and tip, or ErrGone.
-func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string, err error) {
+func (s *Client) BoundNow(ctx context.Context, branch string) (b Bound, tip string, err error) {
 	if tip, err = s.TipOf(ctx, branch); err == nil {
 		b, err = s.Bound(ctx, tip)
 	}
@@ -74,7 +74,7 @@ func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string
 }
 
 // BoundFor returns the base branch's declaration, or the head's if the base has no valid one.
-func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Change) (Bound, error) {
+func (s *Client) BoundFor(ctx context.Context, baseTip string, change engine.Change) (Bound, error) {
 	b, err := s.BoundAt(ctx, baseTip)
 	if err == nil || ForUser(err) == nil {
 		return b, err

@@ -11,7 +11,7 @@ import (
 )
 
 // withPushers adds the logins that pushed code to a pull request, because a commit can name anyone as its author.
-func (s *Site) withPushers(ctx context.Context, logins []string, change engine.Change, base string) ([]string, error) {
+func (s *Client) withPushers(ctx context.Context, logins []string, change engine.Change, base string) ([]string, error) {
 	if s.Forge == nil {
 		return logins, nil
 	}
@@ -32,7 +32,7 @@ func (s *Site) withPushers(ctx context.Context, logins []string, change engine.C
 
 // addsCode reports whether a push did more than merge the base branch. It is true if the commits cannot be read any
 // more.
-func (s *Site) addsCode(ctx context.Context, push forges.Push, base string) bool {
+func (s *Client) addsCode(ctx context.Context, push forges.Push, base string) bool {
 	after, err := s.Clone.Commits(ctx, base, push.After)
 	if err != nil {
 		return true

@@ -14,7 +14,7 @@ func ReadBase(snap *ledger.Snapshot, prefix, env string) (*record.Base, error) {
 }
 
 // AppliedWith returns the record of the first apply that finished a merge in all its roots, or nil.
-func (s *Site) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, projectName, env, merge string) (*record.Apply, error) {
+func (s *Client) AppliedWith(ctx context.Context, snap *ledger.Snapshot, branch, projectName, env, merge string) (*record.Apply, error) {
 	prefix := project.LedgerPrefix(projectName)
 	records, err := ReadEnv(snap, prefix, env)
 	newest := records.Applied

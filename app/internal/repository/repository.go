@@ -45,11 +45,8 @@ type Client struct {
 	resolved map[string][]string
 }
 
-// Site is the earlier name of Client.
-type Site = Client
-
 // Snapshot is the ledger as this stage first read it.
-func (s *Site) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {
+func (s *Client) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {
 	if s.snap == nil {
 		snap, err := s.Ledger.Snapshot(ctx)
 		if err != nil {
@@ -60,8 +57,8 @@ func (s *Site) Snapshot(ctx context.Context) (*ledger.Snapshot, error) {
 	return s.snap, nil
 }
 
-// SetSnapshot replaces the snapshot that Site.Snapshot returns. After nil, it reads the ledger again.
-func SetSnapshot(s *Site, snap *ledger.Snapshot) { s.snap = snap }
+// SetSnapshot replaces the snapshot that Client.Snapshot returns. After nil, it reads the ledger again.
+func SetSnapshot(s *Client, snap *ledger.Snapshot) { s.snap = snap }
 
 // Pushed returns an error for a write that did not reach the remote. Use it when another machine may
 // need the write.

@@ -24,7 +24,7 @@ type Rules struct {
 
 	// central come from the central rules. They are not in the Rulebook, so no commit can change or remove them.
 	central          []project.Rule
-	site             *Client
+	client           *Client
 	snap             *ledger.Snapshot
 	env, projectName string
 }
@@ -32,7 +32,7 @@ type Rules struct {
 // ReadRules returns the policies and owner rules of the commit that declared env, and the earlier ones that are still
 // in force there.
 func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, projectName string) (Rules, error) {
-	r := Rules{site: s, snap: snap, env: env.Name, projectName: projectName, central: Central(s).In(env.Name).Rules()}
+	r := Rules{client: s, snap: snap, env: env.Name, projectName: projectName, central: Central(s).In(env.Name).Rules()}
 	if env.DeclaredAt == "" {
 		return r, nil
 	}
@@ -67,7 +67,7 @@ func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env
 	if env.DeclaredAt == "" {
 		return nil, nil
 	}
-	commits, err := Rules{site: s, snap: snap, env: env.Name, projectName: projectName}.held(ctx, env.DeclaredAt)
+	commits, err := Rules{client: s, snap: snap, env: env.Name, projectName: projectName}.held(ctx, env.DeclaredAt)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, 
 		d, err := s.Declaration(ctx, commit)
 		if err != nil && lacks(ctx, s, commit) {
 			var set project.RuleSet
-			set, err = Rules{site: s, snap: snap, env: env, projectName: projectName}.stored(commit)
+			set, err = Rules{client: s, snap: snap, env: env, projectName: projectName}.stored(commit)
 			d = set.Declaration
 		}
 		if err != nil && ForUser(err) == nil {
@@ -115,7 +115,7 @@ func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ er
 		return nil, err
 	}
 	const depth = 2000
-	line, err := MainlineOf(r.site, snap, r.env, r.projectName).Walk(ctx, commit, git.Walk{Max: depth})
+	line, err := MainlineOf(r.client, snap, r.env, r.projectName).Walk(ctx, commit, git.Walk{Max: depth})
 	for _, c := range line {
 		if env.IsApplied(c.SHA) {
 			fallback = []string{c.SHA}
@@ -131,9 +131,9 @@ func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ er
 
 // at reads a commit's RuleSet. That of an invalid declaration is empty, so the earlier ones stay in force.
 func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
-	d, err := r.site.Declaration(ctx, commit)
+	d, err := r.client.Declaration(ctx, commit)
 	switch {
-	case err != nil && lacks(ctx, r.site, commit):
+	case err != nil && lacks(ctx, r.client, commit):
 		return r.stored(commit)
 	case ForUser(err) != nil:
 		return project.RuleSet{Commit: commit, EnvName: r.env}, nil //nolint:nilerr // see above
@@ -145,7 +145,7 @@ func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
 		if !rule.IsPolicy() {
 			continue
 		}
-		content, err := contentOf(ctx, r.site, rule.Check)
+		content, err := contentOf(ctx, r.client, rule.Check)
 		if err != nil {
 			return set, err
 		}
@@ -167,7 +167,7 @@ func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
 	}
 	set.Rules, set.Declaration = d.RulesOf(r.env), d
 	for i := range set.Rules {
-		if owners := set.Rules[i].CodeOwners; owners != nil && r.site.Repo.Instance.Kind == engine.GitLab {
+		if owners := set.Rules[i].CodeOwners; owners != nil && r.client.Repo.Instance.Kind == engine.GitLab {
 			set.Rules[i].CodeOwners = owners.OnGitLab()
 		}
 		if set.Rules[i].IsPolicy() {
@@ -209,7 +209,7 @@ func (r Rules) members(ctx context.Context, commit string) (map[string]project.L
 		return nil, err
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	checkout, err := r.site.Checkout(ctx, commit, filepath.Join(dir, "tree"))
+	checkout, err := r.client.Checkout(ctx, commit, filepath.Join(dir, "tree"))
 	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) || errors.As(err, new(*git.UnfitError)) {
 		return nil, nil
 	} else if err != nil {

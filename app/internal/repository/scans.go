@@ -35,7 +35,7 @@ type scanFile struct {
 	saving *sync.Mutex
 }
 
-func (s *Site) readScans() scanFile {
+func (s *Client) readScans() scanFile {
 	if build == "" {
 		return scanFile{}
 	}

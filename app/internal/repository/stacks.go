@@ -12,7 +12,7 @@ import (
 
 // addLowerAuthors adds the authors of the pull requests below this one in a stack. Its plan includes their changes,
 // which they could otherwise approve here. commits are those that were planned.
-func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit, base string) error {
+func (s *Client) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit, base string) error {
 	stacks, ok := s.Forge.(forges.Stacks)
 	if !ok || change.Layer < 2 {
 		return nil

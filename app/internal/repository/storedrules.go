@@ -114,7 +114,7 @@ func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (f
 func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []string, reuse bool) (commit []string, file []ledger.File, _ error) {
 	prefix := project.LedgerPrefix(r.projectName)
 	own := storedRulesPath(prefix, r.env, set.Commit)
-	if _, found, err := r.snap.Read(own); err != nil || found || lacks(ctx, r.site, set.Commit) {
+	if _, found, err := r.snap.Read(own); err != nil || found || lacks(ctx, r.client, set.Commit) {
 		return []string{set.Commit}, nil, err
 	}
 	if set.Declaration == nil {
@@ -135,7 +135,7 @@ func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []strin
 
 func (r Rules) encode(ctx context.Context, set project.RuleSet) ([]byte, error) {
 	s := storedRules{Version: record.Version, Files: map[string]string{}, Policies: map[string]string{}, Members: map[string]storedRoot{}}
-	if _, err := loadDeclaration(ctx, r.site, set.Commit, func(name string, data []byte) { s.Files[name] = string(data) }); err != nil {
+	if _, err := loadDeclaration(ctx, r.client, set.Commit, func(name string, data []byte) { s.Files[name] = string(data) }); err != nil {
 		return nil, err
 	}
 	for _, rule := range set.Rules {
@@ -172,7 +172,7 @@ func (r Rules) stored(commit string) (project.RuleSet, error) {
 		lost := project.Rule{Name: project.LostRulesName, Approvers: []string{project.Nobody}, MinApprovals: 1}
 		return project.RuleSet{Commit: commit, EnvName: r.env, Rules: []project.Rule{lost}}, nil //nolint:nilerr // see above
 	}
-	d.DefaultBranch = r.site.DefaultBranch
+	d.DefaultBranch = r.client.DefaultBranch
 	d.Commit = commit
 	set := r.declared(commit, d)
 	for i, rule := range set.Rules {

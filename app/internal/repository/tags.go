@@ -9,7 +9,7 @@ import (
 )
 
 // TagsOf returns the green and revoked tags that name some commits. No other tag says anything about them.
-func TagsOf(ctx context.Context, s *Site, commits ...string) ([]green.Tag, error) {
+func TagsOf(ctx context.Context, s *Client, commits ...string) ([]green.Tag, error) {
 	names := make([]string, 0, 2*len(commits))
 	for _, sha := range commits {
 		names = append(names, green.GreenPrefix+sha, green.RevokedPrefix+sha)
@@ -23,7 +23,7 @@ func TagsOf(ctx context.Context, s *Site, commits ...string) ([]green.Tag, error
 }
 
 // TagsUntil returns the tags of a line's newest commits. It reads more commits until enough returns true.
-func TagsUntil(ctx context.Context, s *Site, line []git.Commit, enough func(commits []string, tags []green.Tag) bool) ([]green.Tag, error) {
+func TagsUntil(ctx context.Context, s *Client, line []git.Commit, enough func(commits []string, tags []green.Tag) bool) ([]green.Tag, error) {
 	for n := 8; ; n *= 8 {
 		commits := SHAs(line[:min(n, len(line))])
 		if tags, err := TagsOf(ctx, s, commits...); err != nil || enough(commits, tags) || n >= len(line) {
@@ -33,7 +33,7 @@ func TagsUntil(ctx context.Context, s *Site, line []git.Commit, enough func(comm
 }
 
 // LastGreen returns the newest green commit of a line, or "".
-func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, err error) {
+func LastGreen(ctx context.Context, s *Client, line []git.Commit) (last string, err error) {
 	_, err = TagsUntil(ctx, s, line, func(commits []string, tags []green.Tag) (found bool) {
 		last, found = green.Last(commits, tags)
 		return found
@@ -42,7 +42,7 @@ func LastGreen(ctx context.Context, s *Site, line []git.Commit) (last string, er
 }
 
 // CountOne reads the tags of one commit, to tell whether it is green. line is the branch's commits, newest first.
-func CountOne(ctx context.Context, s *Site, line []git.Commit, commit string) (green.Counting, error) {
+func CountOne(ctx context.Context, s *Client, line []git.Commit, commit string) (green.Counting, error) {
 	tags, err := TagsOf(ctx, s, commit)
 	return green.Count(tags, SHAs(line[:IndexOf(line, commit)+1])), err
 }

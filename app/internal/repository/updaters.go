@@ -11,7 +11,7 @@ import (
 
 // withoutUpdaters removes the people who only merged the base branch into a pull request,
 // as the "Update branch" button does. They wrote none of its code.
-func (s *Site) withoutUpdaters(ctx context.Context, all forges.Authors, commits []git.Commit, base string) (forges.Authors, error) {
+func (s *Client) withoutUpdaters(ctx context.Context, all forges.Authors, commits []git.Commit, base string) (forges.Authors, error) {
 	var updated, wrote []string
 	for _, c := range commits {
 		addresses, err := s.Clone.Addresses(ctx, c)

@@ -29,21 +29,21 @@ func TestUpdatingABranchMakesNoAuthor(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(clone.Close)
-	site := &Site{Clone: clone}
+	client := &Client{Clone: clone}
 	for name, tt := range map[string]struct{ head, want string }{
 		"a clean merge":        {update, "bob"},
 		"a merge with an edit": {commit("edit", head, "carol", "a", "3", base), "bob carol"},
 		"a commit as well":     {commit("more", update, "carol", "c", "1"), "bob carol"},
 		"another branch":       {commit("mixed", head, "carol", "d", "1", commit("other", root, "bob", "d", "1")), "bob carol"},
 	} {
-		if err := site.Clone.Fetch(t.Context(), "+refs/heads/*:refs/heads/*"); err != nil {
+		if err := client.Clone.Fetch(t.Context(), "+refs/heads/*:refs/heads/*"); err != nil {
 			t.Fatal(err)
 		}
-		commits, err := site.Clone.Commits(t.Context(), base, tt.head)
+		commits, err := client.Clone.Commits(t.Context(), base, tt.head)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := site.withoutUpdaters(t.Context(), all, commits, base)
+		got, err := client.withoutUpdaters(t.Context(), all, commits, base)
 		if logins := strings.Join(got.Logins, " "); err != nil || logins != tt.want {
 			t.Errorf("%s: got %q, %v; want %q", name, logins, err, tt.want)
 		}

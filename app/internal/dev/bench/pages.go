@@ -93,8 +93,8 @@ func serverWithRoots(ctx context.Context, b *bench, roots, merges int) (_ *httpd
 	records := ledger.Open(clone, time.Now)
 	server := &httpd.Server{Loopback: true, Pages: renderer, Repos: store.NewRepos(db), Facts: storage.New(db, time.Now), Log: slog.Default(), Roots: &inventory.Reader{
 		Stage: &stage.Stage{Dir: dir, DefaultEnv: "prod", NewID: rand.Text},
-		Open: func(context.Context, string) (*repository.Site, error) {
-			return &repository.Site{Clone: clone, Ledger: records, DefaultBranch: "main"}, nil
+		Open: func(context.Context, string) (*repository.Client, error) {
+			return &repository.Client{Clone: clone, Ledger: records, DefaultBranch: "main"}, nil
 		},
 	}}
 	return server, func() { clone.Close(); _ = db.Close() }, db.InTx(ctx, func(tx *sql.Tx) error {

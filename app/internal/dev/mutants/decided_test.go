@@ -14,7 +14,7 @@ var decided = []mutant{
 	},
 	{
 		name: "record: without a forge it names no author", function: "planCommit",
-		old: "if p.ReviewRules && in.Site.Forge == nil {", new: "if p.ReviewRules && in.Site == nil {", killers: "./app/internal/stages/recording", run: "TestUnderTheReviewRuleNothingIsRecordedWithoutAForge",
+		old: "if p.ReviewRules && in.Client.Forge == nil {", new: "if p.ReviewRules && in.Client == nil {", killers: "./app/internal/stages/recording", run: "TestUnderTheReviewRuleNothingIsRecordedWithoutAForge",
 	},
 	{
 		name: "wave: it applies though a merge's approval fell", function: "checkApprovals",
@@ -22,11 +22,11 @@ var decided = []mutant{
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
-		old: "t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)", new: "", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
+		old: "t.Refusal, err = recheckGreen(ctx, in.Client, t.Commit, declaration)", new: "", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: a green tag is believed before a step", function: "stillGreen",
-		old: "return recheckGreen(ctx, site, a.State.Commit, ex.tip.declaration)", new: "return \"\", nil", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
+		old: "return recheckGreen(ctx, client, a.State.Commit, ex.tip.declaration)", new: "return \"\", nil", killers: "./app/internal/stages/applying", run: "TestFailedCheckOverridesGreenTag",
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",

@@ -10,7 +10,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a merge is recorded with the tip's contents", function: "planCommit",
-		old: "in.Site, merged, l.commit.SHA)", new: "in.Site, merged, in.Tip)", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
+		old: "in.Client, merged, l.commit.SHA)", new: "in.Client, merged, in.Tip)", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: it applies a commit that does not declare it", function: "measure",

@@ -20,11 +20,11 @@ import (
 // listsRoots checks each root's applied pull request and state, as a server without runs reads them.
 func (w *world) listsRoots(want string) {
 	w.t.Helper()
-	site := stagetest.NewSite(w.t, w.repo.Dir())
-	site.DefaultBranch = "main"
+	client := stagetest.NewClient(w.t, w.repo.Dir())
+	client.DefaultBranch = "main"
 	reader := inventory.Reader{
 		Stage: &stage.Stage{Dir: w.t.TempDir(), NewID: rand.Text},
-		Open:  func(context.Context, string) (*repository.Site, error) { return site, nil },
+		Open:  func(context.Context, string) (*repository.Client, error) { return client, nil },
 	}
 	var rows []string
 	env := forgetest.Must(reader.Read(w.t.Context(), "", nil, nil)).Envs[0]

@@ -134,9 +134,9 @@ func TestAnAddressWithoutAnAccount(t *testing.T) {
 			withAddress(e)
 			mergeMapping(e, "github:carol")
 			e.push(rootB, "1", "2")
-			site := e.site()
-			e.check(site.FetchBranch(e.t.Context(), "main"))
-			authors, err := site.CommitAuthors(e.t.Context(), e.tip)
+			client := e.client()
+			e.check(client.FetchBranch(e.t.Context(), "main"))
+			authors, err := client.CommitAuthors(e.t.Context(), e.tip)
 			e.check(err)
 			e.contains(fmt.Sprint(authors), "github:carol")
 		}),

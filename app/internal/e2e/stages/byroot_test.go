@@ -74,8 +74,8 @@ func (e *estate) approveRoot(login, root string, a *applying.Apply) (err error) 
 }
 
 func (e *estate) approveLine(login string, line report.Line) (err error) {
-	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, By: "github:" + login}, Digest: line.Digest, Sources: line.Sources}}
-	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	in := approving.HandApproval{Client: e.client(), Approval: gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, By: "github:" + login}, Digest: line.Digest, Sources: line.Sources}}
+	in.Declaration, err = in.Client.Declaration(e.t.Context(), e.tip)
 	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}
@@ -83,7 +83,7 @@ func (e *estate) approveLine(login string, line report.Line) (err error) {
 }
 
 func (e *estate) editHolds(edit func(*record.Holds)) {
-	e.check(repository.EditHolds(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) { edit(&env.Holds) }))
+	e.check(repository.EditHolds(e.t.Context(), e.client(), "Test", "", "prod", func(env *rootstate.Env) { edit(&env.Holds) }))
 }
 
 func (e *estate) freeze(roots ...string) {
@@ -95,10 +95,10 @@ func (e *estate) freeze(roots ...string) {
 // due checks whether a scheduled job would apply the tip.
 func (e *estate) due(want bool) {
 	e.t.Helper()
-	site := e.site()
-	target, err := applying.GreenTarget(e.t.Context(), e.Stage, applying.ApplyInput{Site: site, Branch: "main", Env: "prod"})
+	client := e.client()
+	target, err := applying.GreenTarget(e.t.Context(), e.Stage, applying.ApplyInput{Client: client, Branch: "main", Env: "prod"})
 	e.check(err)
-	if got, err := applying.Resumable(e.t.Context(), site, target, e.Now()); err != nil || got != want {
+	if got, err := applying.Resumable(e.t.Context(), client, target, e.Now()); err != nil || got != want {
 		e.t.Fatalf("due is %v, want %v: %v", got, want, err)
 	}
 }

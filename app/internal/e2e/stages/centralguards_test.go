@@ -86,30 +86,30 @@ func (c *cell) serve(rules ...central.Rule) {
 	c.base.Ledger = ledger.OpenSealed(c.base.Clone, time.Now, key, &c.accepted)
 	snap, err := c.base.Ledger.Snapshot(c.t.Context())
 	c.check(err)
-	c.check(repository.Claim(c.t.Context(), c.site(), snap, "main", []project.Env{{Name: "prod", ApplyOnMerge: true}}))
+	c.check(repository.Claim(c.t.Context(), c.client(), snap, "main", []project.Env{{Name: "prod", ApplyOnMerge: true}}))
 }
 
 // elsewhere returns the client of someone who can push to the ledger, and is not the server.
-func (c *cell) elsewhere() *repository.Site {
-	site := stagetest.NewSite(c.t, c.remote)
-	site.Repo = c.base.Repo
-	return site
+func (c *cell) elsewhere() *repository.Client {
+	client := stagetest.NewClient(c.t, c.remote)
+	client.Repo = c.base.Repo
+	return client
 }
 
 // comment records an approval as the server does when it reads one from the forge.
 func (c *cell) comment(login string, at guards.GateAnswer, in approving.ForgeApproval) {
 	c.t.Helper()
-	c.check(approving.FromForge(c.t.Context(), c.Stage, c.site(), c.forgeApproval(login, at, in)))
+	c.check(approving.FromForge(c.t.Context(), c.Stage, c.client(), c.forgeApproval(login, at, in)))
 }
 
 // waive waives every denial of the plan that waits at a gate.
 func (c *cell) waive(login string, at guards.GateAnswer) {
-	snap, err := c.site().Snapshot(c.t.Context())
+	snap, err := c.client().Snapshot(c.t.Context())
 	c.check(err)
 	for _, need := range guards.Objections(snap, "", at.Sources, guards.Shown{}) {
 		in := c.forgeApproval(login, at, approving.ForgeApproval{})
 		in.Waives = need.Finding
-		c.check(approving.FromForge(c.t.Context(), c.Stage, c.site(), in))
+		c.check(approving.FromForge(c.t.Context(), c.Stage, c.client(), in))
 	}
 }
 
@@ -130,9 +130,9 @@ func (c *cell) forgeApproval(login string, at guards.GateAnswer, in approving.Fo
 
 // editRecord changes the record of the merge behind the server's back. It stays valid.
 func (c *cell) editRecord() {
-	snap, err := c.site().Snapshot(c.t.Context())
+	snap, err := c.client().Snapshot(c.t.Context())
 	c.check(err)
-	_, err = repository.ScanLedger(c.t.Context(), c.site(), snap) // a server trusts what it finds at its first look
+	_, err = repository.ScanLedger(c.t.Context(), c.client(), snap) // a server trusts what it finds at its first look
 	c.check(err)
 	path := record.MergePath("", "prod", c.tip)
 	edited := c.git("show", "chant/lifecycle:"+path) + " \n"

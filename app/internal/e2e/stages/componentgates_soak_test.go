@@ -41,9 +41,9 @@ func TestAComponentGateNeedsItsOwnApprovalAfterTheMerge(t *testing.T) {
 			if a.Report.Status != report.Waiting || at.Name != "app.go" || e.planner.state["x"] != tt.whileWaiting {
 				t.Fatalf("%s at %q, x = %s: %s", a.Report.Status, at.Name, e.planner.state["x"], a.Report.Message)
 			}
-			in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: at.Name, By: "github:carol"}, Digest: at.Digest}}
+			in := approving.HandApproval{Client: e.client(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: at.Name, By: "github:carol"}, Digest: at.Digest}}
 			var err error
-			in.Declaration, err = in.Site.Declaration(t.Context(), e.tip)
+			in.Declaration, err = in.Client.Declaration(t.Context(), e.tip)
 			e.check(err)
 			_, err = approving.Approve(t.Context(), e.Stage, in)
 			e.check(err)

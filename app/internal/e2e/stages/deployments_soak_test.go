@@ -24,7 +24,7 @@ func TestAMergeIsRevokedDuringADeployment(t *testing.T) {
 		c := gateRow{approved: true, component: cAfterB}.prepare(t)
 		c.edit(2, rootB, "= 2", "= 3")
 		c.alicesMerge()
-		c.check(c.approveFrom(c.site(), "bob", command(c))) // bob wrote #1, which alice approved
+		c.check(c.approveFrom(c.client(), "bob", command(c))) // bob wrote #1, which alice approved
 		c.Drivers = queuedPlanner{c.planner, func() { c.revoke("pr-1") }}
 		command(c)
 		if state := c.planner.state; state["b"] != "3" || state["c"] != "1" {
@@ -38,7 +38,7 @@ func TestAMergeIsRevokedDuringADeployment(t *testing.T) {
 	dismiss := c.mergeReviewed(3)
 	c.edit(2, rootB, "= 5", "= 3")
 	c.alicesMerge()
-	c.check(c.approveFrom(c.site(), "bob", release(c)))
+	c.check(c.approveFrom(c.client(), "bob", release(c)))
 	c.Drivers = queuedPlanner{c.planner, dismiss}
 	release(c)
 	if state := c.planner.state; state["b"] != "3" || state["c"] != "2" {
@@ -65,7 +65,7 @@ func TestFinishedWavesKeepTheirRows(t *testing.T) {
 		if stored {
 			c.earlier = first
 		}
-		c.check(c.approveFrom(c.site(), "carol", waitsAt(c.outcome(first, nil))))
+		c.check(c.approveFrom(c.client(), "carol", waitsAt(c.outcome(first, nil))))
 		got := ""
 		for _, w := range slices.Concat(first.Report.Waves, c.applyAt(c.tip).Report.Waves) {
 			got += fmt.Sprintln(w.Gate, w.Status, w.Via, w.ApprovedBy)

@@ -106,7 +106,7 @@ func TestAuthorsOfADeployment(t *testing.T) {
 			c.opensWith(runReleaseOp, "2", "bob", "alice")
 		}},
 		"without a forge": {gated, func(c *cell) {
-			c.check(c.approveFrom(c.site(), "alice", runC(c)))
+			c.check(c.approveFrom(c.client(), "alice", runC(c)))
 			c.base.Forge = nil
 			for _, at := range []*guards.GateAnswer{runC(c), ship(c)} {
 				c.contains(at.Reason, "no forge to name them")
@@ -120,7 +120,7 @@ func TestAuthorsOfADeployment(t *testing.T) {
 			c.base.Forge = commitForge{c.forge, logins}
 			c.edit(2, rootC, "= 2", "= 3")
 			c.tip = c.forge.pulls[2].Head
-			c.check(c.site().FetchHead(c.t.Context(), 2, c.tip))
+			c.check(c.client().FetchHead(c.t.Context(), 2, c.tip))
 			c.contains(runC(c).Reason, "push it")
 			logins[c.tip] = ""
 			c.check(c.approveFrom(c.withoutForge(), "alice", runC(c)))
@@ -167,7 +167,7 @@ func TestDeploymentsAreAudited(t *testing.T) {
 	t.Parallel()
 	c := gateRow{component: gatedComponent}.prepare(t)
 	command := fanOut(deploying.RolloutInput{})
-	c.check(c.approveFrom(c.site(), "alice", command(c)))
+	c.check(c.approveFrom(c.client(), "alice", command(c)))
 	var during auditing.Report
 	c.planner.before = func(string) error {
 		during = c.audit()
@@ -189,12 +189,12 @@ func TestDeploymentsAreAudited(t *testing.T) {
 	if !slices.Equal(got, want) || len(audit.Gaps) != 1 || len(audit.Applies) > 0 {
 		t.Errorf("deployments %q, gaps %+v, applies %+v", got, audit.Gaps, audit.Applies)
 	}
-	why, err := auditing.Changes(t.Context(), c.site(), &project.Declaration{}, auditing.Filter{Address: "a.c"})
+	why, err := auditing.Changes(t.Context(), c.client(), &project.Declaration{}, auditing.Filter{Address: "a.c"})
 	c.check(err)
 	c.contains(fmt.Sprint(why.Changes), "[github:alice]")
 
 	gittest.Write(t, c.remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{gate.Path("", "c"): []byte("\n")}})
-	_, err = c.site().Snapshot(t.Context())
+	_, err = c.client().Snapshot(t.Context())
 	c.check(err)
 	c.contains(fmt.Sprint(c.audit().Gaps), "c go: not approved")
 }
@@ -204,7 +204,7 @@ func TestAHotfixNeedsNoStoredPlan(t *testing.T) {
 	c := gateRow{env: prodAfterDev, bot: devWithB}.prepare(t)
 	c.planner.state["c"] = "postgres://app:dummy-Pw-81736450@db.example.invalid/app"
 	hotfix := applyTo(applygates.Hotfix)
-	c.check(c.approveFrom(c.site(), "alice", hotfix(c)))
+	c.check(c.approveFrom(c.client(), "alice", hotfix(c)))
 	c.edit(2, rootC, "= 2", "= 2\n# other code with the same plan")
 	c.merge(2)
 	c.opensWith(hotfix, "2", "bob", "alice")

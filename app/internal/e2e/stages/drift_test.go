@@ -30,7 +30,7 @@ func correct(e *estate) *applying.Apply {
 }
 
 func checkDrift(e *estate) error {
-	_, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
+	_, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Client: e.client(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
 	return err
 }
 
@@ -60,14 +60,14 @@ func TestACleanCheckEndsTheApprovalOfACorrection(t *testing.T) {
 			approvedCorrection(e)
 			e.planner.state["x"] = "1"
 			e.git("config", "receive.hideRefs", "refs")
-			result, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
+			result, err := drift.Check(e.t.Context(), e.Stage, drift.Input{Client: e.client(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
 			e.check(err)
 			e.contains(result.Warning, "correction 1 is still open")
 		}),
 		"a running correction writes its own record": inSoak(func(e *estate) {
 			approvedCorrection(e)
 			e.planner.state["x"] = "1"
-			other := e.site()
+			other := e.client()
 			other.Leases = lease.Open(other.Clone, "test:2:00000000", lease.SystemClock())
 			e.check(e.Stage.WithLease(e.t.Context(), other, "prod", "", func(*lease.Lease) error {
 				e.contains(fmt.Sprint(checkDrift(e)), drift.ErrOverlapped.Error())

@@ -43,7 +43,7 @@ func endsAt(e *estate, commit string, code int, values string) *applying.Apply {
 }
 
 func cancelMerge(e *estate, merge string, roots ...string) {
-	e.check(repository.EditHolds(e.t.Context(), e.site(), "Test", "", "prod", func(env *rootstate.Env) {
+	e.check(repository.EditHolds(e.t.Context(), e.client(), "Test", "", "prod", func(env *rootstate.Env) {
 		env.CancelMerge(merge, roots, "github:bob", gate.Timestamp(e.Now()))
 	}))
 }
@@ -51,7 +51,7 @@ func cancelMerge(e *estate, merge string, roots ...string) {
 func TestCancellingOneMerge(t *testing.T) {
 	t.Parallel()
 	resume := func(e *estate, askedAt string) {
-		e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{Roots: []string{"b"}, AskedAt: askedAt}))
+		e.check(applying.EndHolds(e.t.Context(), e.client(), "", "prod", rootstate.Scope{Roots: []string{"b"}, AskedAt: askedAt}))
 	}
 	runByRoot(t, "", map[string]func(*estate){
 		"the run continues without its root, which only a later request resumes": func(e *estate) {
@@ -83,7 +83,7 @@ func TestCancellingOneMerge(t *testing.T) {
 			e.freeze("b")
 			e.ends(3, "21112")
 			e.mergeApproved(2, rootC, "2", "3")
-			target, err := applying.GreenTarget(e.t.Context(), e.Stage, applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod"})
+			target, err := applying.GreenTarget(e.t.Context(), e.Stage, applying.ApplyInput{Client: e.client(), Branch: "main", Env: "prod"})
 			e.check(err)
 			for merge, want := range map[string][]string{first: {"b"}, e.tip: {"c"}, e.git("rev-parse", first+"^"): nil} {
 				if got, err := applying.UnfinishedRoots(target, merge, []string{"c"}, nil); err != nil || !slices.Equal(got, want) {

@@ -37,7 +37,7 @@ func envWith(name, component, approver string) string {
 }
 
 func (e *estate) tryApply(in applying.ApplyInput) (*applying.Apply, error) {
-	in.Site, in.Branch, in.Dir, in.Journal = e.site(), "main", e.t.TempDir(), noJournal{}
+	in.Client, in.Branch, in.Dir, in.Journal = e.client(), "main", e.t.TempDir(), noJournal{}
 	return applying.Run(e.t.Context(), e.Stage, in)
 }
 
@@ -55,8 +55,8 @@ func (e *estate) applyIn(env string, want report.Status) *applying.Apply {
 
 // approveAs approves the plan that an apply waits with.
 func (e *estate) approveAs(login string, a *applying.Apply) (err error) {
-	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: a.Report.Gate, By: "github:" + login}}}
-	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	in := approving.HandApproval{Client: e.client(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: a.Report.Gate, By: "github:" + login}}}
+	in.Declaration, err = in.Client.Declaration(e.t.Context(), e.tip)
 	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}
@@ -65,7 +65,7 @@ func (e *estate) approveAs(login string, a *applying.Apply) (err error) {
 
 // changeApprover edits the stored approvals of an op, to get one that the approve command would refuse.
 func (e *estate) changeApprover(op, from, to string) {
-	e.check(repository.Pushed(e.site().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	e.check(repository.Pushed(e.client().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		data, _, err := snap.Read(gate.Path("", op))
 		return []ledger.File{{Path: gate.Path("", op), Content: []byte(strings.ReplaceAll(string(data), "github:"+from, "github:"+to))}}, err
 	})))

@@ -47,7 +47,7 @@ type estate struct {
 
 	t       *testing.T
 	remote  string
-	base    *repository.Site
+	base    *repository.Client
 	planner *valuePlanner
 	forge   *memoryForge
 	tip     string
@@ -113,7 +113,7 @@ func newEstate(t *testing.T, letters ...string) *estate {
 
 // cloneAgain gives chant an empty clone, as on a new machine.
 func (e *estate) cloneAgain() {
-	e.base = stagetest.NewSite(e.t, e.remote)
+	e.base = stagetest.NewClient(e.t, e.remote)
 	e.base.Repo.Instance = engine.Instance{Kind: engine.GitHub, Host: "github.com"}
 	e.base.Forge, e.base.Leases = e.forge, lease.Open(e.base.Clone, "test:1:00000000", lease.SystemClock())
 }
@@ -125,7 +125,7 @@ func (e *estate) check(err error) {
 	}
 }
 
-func (e *estate) site() *repository.Site { return new(*e.base) }
+func (e *estate) client() *repository.Client { return new(*e.base) }
 
 func (e *estate) git(args ...string) string {
 	return strings.TrimSpace(gittest.Run(e.t, e.remote, args...))
@@ -143,12 +143,12 @@ func (e *estate) edit(number int, file, from, to string) {
 
 func (e *estate) plan(number int) planning.PullPlan {
 	e.t.Helper()
-	site, head := e.site(), e.forge.pulls[number].Head
-	e.check(site.FetchTip(e.t.Context(), "main", e.tip))
-	e.check(site.FetchHead(e.t.Context(), number, head))
-	plans, _, err := planning.PlanPull(e.t.Context(), e.Stage, planning.PullInput{Site: site, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
+	client, head := e.client(), e.forge.pulls[number].Head
+	e.check(client.FetchTip(e.t.Context(), "main", e.tip))
+	e.check(client.FetchHead(e.t.Context(), number, head))
+	plans, _, err := planning.PlanPull(e.t.Context(), e.Stage, planning.PullInput{Client: client, Head: head, BaseTip: e.tip, BaseBranch: "main", Number: number, Dir: e.t.TempDir()})
 	e.check(err)
-	approval, err := approving.PullApproval(e.t.Context(), e.Stage, site, plans[0], func() (engine.Change, error) { return *e.forge.pulls[number], nil })
+	approval, err := approving.PullApproval(e.t.Context(), e.Stage, client, plans[0], func() (engine.Change, error) { return *e.forge.pulls[number], nil })
 	e.check(err)
 	plans[0].Report.SetApproval(approval)
 	return plans[0]
@@ -156,8 +156,8 @@ func (e *estate) plan(number int) planning.PullPlan {
 
 func (e *estate) tryApprove(op string, d digest.Digest, in approving.HandApproval) (approving.HandApproved, error) {
 	var err error
-	in.Site = e.site()
-	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	in.Client = e.client()
+	in.Declaration, err = in.Client.Declaration(e.t.Context(), e.tip)
 	e.check(err)
 	in.Approval.Op, in.Approval.Gate, in.Approval.By, in.Approval.Digest = op, "pr-apply", cmp.Or(in.Approval.By, "github:alice"), d
 	return approving.Approve(e.t.Context(), e.Stage, in)
@@ -174,10 +174,10 @@ func (e *estate) approved(number int, from, to string) {
 
 func (e *estate) revoke(op string) {
 	act := gate.Act{Op: op, Gate: "pr-apply", By: "github:alice"}
-	ops, err := approving.OpsToRevoke(e.t.Context(), e.site(), &project.Declaration{}, "", act)
+	ops, err := approving.OpsToRevoke(e.t.Context(), e.client(), &project.Declaration{}, "", act)
 	e.check(err)
 	for _, act.Op = range ops {
-		_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: act})
+		_, err := approving.Revoke(e.t.Context(), e.Stage, e.client(), approving.Revocation{Act: act})
 		e.check(err)
 	}
 }
@@ -195,7 +195,7 @@ func (e *estate) land(number int, commit string) record.Merge {
 	p.State, p.MergeCommit, p.MergedAt, e.tip = engine.Merged, commit, time.Now(), commit
 	e.git("update-ref", "refs/heads/main", commit)
 	records, err := recording.Record(e.t.Context(), e.Stage, recording.RecordInput{
-		Site: e.site(), Branch: "main", Tip: e.tip, Plans: recording.NoPlans{}, Comments: cijob.StageComments{}, Progress: func(line string) { e.said = append(e.said, line) },
+		Client: e.client(), Branch: "main", Tip: e.tip, Plans: recording.NoPlans{}, Comments: cijob.StageComments{}, Progress: func(line string) { e.said = append(e.said, line) },
 	})
 	if _, retry := errors.AsType[*recording.Unplanned](err); !retry {
 		e.check(err)
@@ -207,7 +207,7 @@ func (e *estate) applyAt(commit string) *applying.Apply {
 	e.t.Helper()
 	e.git("update-ref", "refs/tags/ci/green/"+commit, commit)
 	e.cancel = runctl.NewSignal(e.t.Context())
-	a, err := applying.Run(runctl.With(e.t.Context(), runctl.Options{Cancel: e.cancel}), e.Stage, applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, Comments: cijob.StageComments{}, Earlier: e.earlier})
+	a, err := applying.Run(runctl.With(e.t.Context(), runctl.Options{Cancel: e.cancel}), e.Stage, applying.ApplyInput{Client: e.client(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}, Comments: cijob.StageComments{}, Earlier: e.earlier})
 	e.check(err)
 	return a
 }

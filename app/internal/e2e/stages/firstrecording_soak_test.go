@@ -35,7 +35,7 @@ func TestFirstRecordingLosesNoMerge(t *testing.T) {
 			for _, i := range tt.green {
 				e.git("update-ref", "refs/tags/ci/green/"+line[i], line[i])
 			}
-			in := recording.RecordInput{Site: e.site(), Branch: "main", Tip: line[4], Plans: recording.NoPlans{}}
+			in := recording.RecordInput{Client: e.client(), Branch: "main", Tip: line[4], Plans: recording.NoPlans{}}
 			if tt.since > 0 {
 				in.Since = line[tt.since]
 			}

@@ -82,7 +82,7 @@ func applyTo(kind applygates.Kind) func(*cell) *guards.GateAnswer {
 func releaseAt(gateName, waveGate string) func(*cell) *guards.GateAnswer {
 	return func(c *cell) *guards.GateAnswer {
 		c.git("update-ref", "refs/tags/ci/green/"+c.tip, c.tip)
-		in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Gate: gateName, WaveGate: waveGate, Dir: c.t.TempDir(), Journal: noJournal{}}
+		in := applying.ApplyInput{Client: c.client(), Branch: "main", Env: "prod", Gate: gateName, WaveGate: waveGate, Dir: c.t.TempDir(), Journal: noJournal{}}
 		in.Progress = func(line string) { c.said = append(c.said, line) }
 		return waitsAt(c.outcome(applying.Promote(c.t.Context(), c.Stage, applying.PromoteInput{ApplyInput: in, Head: c.tip})))
 	}
@@ -165,24 +165,24 @@ func (row gateRow) prepare(t *testing.T) *cell {
 	return c
 }
 
-// approveFrom runs the line of a gate. A site without a forge records the approval of an author too.
-func (e *estate) approveFrom(site *repository.Site, login string, at *guards.GateAnswer) (err error) {
+// approveFrom runs the line of a gate. A client without a forge records the approval of an author too.
+func (e *estate) approveFrom(client *repository.Client, login string, at *guards.GateAnswer) (err error) {
 	e.t.Helper()
 	if at == nil {
 		e.t.Fatal("no gate waits")
 	}
 	act := gate.Act{Op: at.Op, Gate: at.Gate, By: "github:" + login, Note: "outage"}
-	in := approving.HandApproval{Site: site, Approval: gate.Approval{Act: act, Digest: at.Digest, Sources: at.Sources}}
-	in.Declaration, err = site.Declaration(e.t.Context(), e.tip)
+	in := approving.HandApproval{Client: client, Approval: gate.Approval{Act: act, Digest: at.Digest, Sources: at.Sources}}
+	in.Declaration, err = client.Declaration(e.t.Context(), e.tip)
 	e.check(err)
 	_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	return err
 }
 
-func (e *estate) withoutForge() *repository.Site {
-	site := e.site()
-	site.Forge = nil
-	return site
+func (e *estate) withoutForge() *repository.Client {
+	client := e.client()
+	client.Forge = nil
+	return client
 }
 
 func TestEveryKindOfGateHasARow(t *testing.T) {
@@ -210,13 +210,13 @@ func TestEveryKindOfGateOpensAfterInit(t *testing.T) {
 			c := row.prepare(t)
 			applied := func() bool { return strings.HasPrefix(c.planner.state["c"], "2") }
 			at := row.run(c)
-			c.contains(fmt.Sprint(c.approveFrom(c.site(), "bob", at)), "github:bob wrote part of the change")
+			c.contains(fmt.Sprint(c.approveFrom(c.client(), "bob", at)), "github:bob wrote part of the change")
 			c.check(c.approveFrom(c.withoutForge(), "bob", at))
 			at = cmp.Or(row.run(c), at)
 			if applied() {
 				t.Fatal("the author opened the gate")
 			}
-			c.check(c.approveFrom(c.site(), "alice", at))
+			c.check(c.approveFrom(c.client(), "alice", at))
 			if at = row.run(c); !applied() {
 				t.Fatalf("the gate stays closed: %+v", at)
 			}

@@ -74,11 +74,11 @@ func rollOut(e *estate, in deploying.RolloutInput) attempt {
 	base := e.tip
 	changeBAndC(e)
 	return func() (bool, *guards.GateAnswer) {
-		ctx, site := e.t.Context(), e.site()
-		e.check(site.FetchBranch(ctx, "main"))
-		binds, err := site.Declaration(ctx, e.tip)
+		ctx, client := e.t.Context(), e.client()
+		e.check(client.FetchBranch(ctx, "main"))
+		binds, err := client.Declaration(ctx, e.tip)
 		e.check(err)
-		d, err := deploying.OpenDeployment(ctx, e.Stage, deploying.DeployInput{Site: site, Commit: e.tip, Env: "prod", Binds: binds, Dir: e.t.TempDir()})
+		d, err := deploying.OpenDeployment(ctx, e.Stage, deploying.DeployInput{Client: client, Commit: e.tip, Env: "prod", Binds: binds, Dir: e.t.TempDir()})
 		e.check(err)
 		selection, err := d.SelectChanged(ctx, base)
 		e.check(err)
@@ -116,7 +116,7 @@ var guardedPaths = map[string]func(e *estate) attempt{
 	"promote": func(e *estate) attempt {
 		changeBAndC(e)
 		return func() (bool, *guards.GateAnswer) {
-			in := applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Gate: "ship", Dir: e.t.TempDir(), Journal: noJournal{}}
+			in := applying.ApplyInput{Client: e.client(), Branch: "main", Env: "prod", Gate: "ship", Dir: e.t.TempDir(), Journal: noJournal{}}
 			return e.outcome(applying.Promote(e.t.Context(), e.Stage, applying.PromoteInput{ApplyInput: in, Head: e.tip}))
 		}
 	},
@@ -173,15 +173,15 @@ func (r *guardedRun) stops(guard string, meanwhile func()) *guards.GateAnswer {
 }
 
 func (r *guardedRun) revokeAt(act gate.Act) {
-	_, err := approving.Revoke(r.t.Context(), r.Stage, r.site(), approving.Revocation{Act: act})
+	_, err := approving.Revoke(r.t.Context(), r.Stage, r.client(), approving.Revocation{Act: act})
 	r.check(err)
 }
 
 func (e *estate) approveAnswer(at guards.GateAnswer) gate.Act {
 	act := gate.Act{Op: at.Op, Gate: at.Gate, Env: "prod", By: "github:alice"}
-	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: act, Digest: at.Digest, Sources: at.Sources}}
+	in := approving.HandApproval{Client: e.client(), Approval: gate.Approval{Act: act, Digest: at.Digest, Sources: at.Sources}}
 	var err error
-	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	in.Declaration, err = in.Client.Declaration(e.t.Context(), e.tip)
 	e.check(err)
 	_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	e.check(err)

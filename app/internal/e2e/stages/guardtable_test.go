@@ -292,7 +292,7 @@ func (c *cell) deployChange() {
 }
 
 func (c *cell) promote() (bool, *guards.GateAnswer) {
-	in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Gate: "ship", Dir: c.t.TempDir(), Journal: noJournal{}}
+	in := applying.ApplyInput{Client: c.client(), Branch: "main", Env: "prod", Gate: "ship", Dir: c.t.TempDir(), Journal: noJournal{}}
 	return c.outcome(applying.Promote(c.t.Context(), c.Stage, applying.PromoteInput{ApplyInput: in, Head: c.tip}))
 }
 
@@ -320,11 +320,11 @@ func (c *cell) repair(request record.Repair) attempt {
 }
 
 func (c *cell) openDeployment(op string) *deploying.Deployment {
-	site := c.site()
-	c.check(site.FetchBranch(c.t.Context(), "main"))
-	binds, err := site.Declaration(c.t.Context(), c.tip)
+	client := c.client()
+	c.check(client.FetchBranch(c.t.Context(), "main"))
+	binds, err := client.Declaration(c.t.Context(), c.tip)
 	c.check(err)
-	in := deploying.DeployInput{Site: site, Commit: c.tip, Env: "prod", Op: op, Binds: binds, Dir: c.t.TempDir()}
+	in := deploying.DeployInput{Client: client, Commit: c.tip, Env: "prod", Op: op, Binds: binds, Dir: c.t.TempDir()}
 	var mu sync.Mutex
 	in.Progress = func(line string) {
 		mu.Lock()
@@ -360,10 +360,10 @@ func (c *cell) pullEnv() attempt {
 	c.openChange("")
 	c.Credentials = stage.OneSet([]string{"ACCOUNT=preview"})
 	return func() (bool, *guards.GateAnswer) {
-		site, head := c.site(), c.forge.pulls[1].Head
-		c.check(site.FetchBranch(c.t.Context(), "main"))
-		c.check(site.FetchHead(c.t.Context(), 1, head))
-		d, selection, err := deploying.OpenPullEnv(c.t.Context(), c.Stage, deploying.PullEnvInput{Site: site, Number: 1, Head: head, BaseTip: c.tip, Dir: c.t.TempDir()})
+		client, head := c.client(), c.forge.pulls[1].Head
+		c.check(client.FetchBranch(c.t.Context(), "main"))
+		c.check(client.FetchHead(c.t.Context(), 1, head))
+		d, selection, err := deploying.OpenPullEnv(c.t.Context(), c.Stage, deploying.PullEnvInput{Client: client, Number: 1, Head: head, BaseTip: c.tip, Dir: c.t.TempDir()})
 		c.check(err)
 		return c.rollOutOf(d, selection, deploying.RolloutInput{})
 	}

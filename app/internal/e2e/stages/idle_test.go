@@ -106,7 +106,7 @@ func TestAnEmptyPlanApprovesNothing(t *testing.T) {
 			e.edit(2, rootB, "b = 1", "b = 2")
 			p := e.plan(2)
 			e.ends(0, "11111")
-			now, err := approving.PullApproval(e.t.Context(), e.Stage, e.site(), p, func() (engine.Change, error) { return *e.forge.pulls[2], nil })
+			now, err := approving.PullApproval(e.t.Context(), e.Stage, e.client(), p, func() (engine.Change, error) { return *e.forge.pulls[2], nil })
 			if err != nil || len(p.Report.Approval.Includes) != 1 || len(now.Unreviewed) != 1 {
 				e.t.Errorf("before: %+v; after: %+v, %v", p.Report.Approval, now, err)
 			}

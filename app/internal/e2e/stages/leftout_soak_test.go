@@ -19,7 +19,7 @@ func excludeRoot(e *estate, number int, name string) {
 }
 
 func storedStates(e *estate) record.States {
-	env, err := repository.EnvOf(e.t.Context(), e.site(), "", "prod")
+	env, err := repository.EnvOf(e.t.Context(), e.client(), "", "prod")
 	e.check(err)
 	return env.States
 }

@@ -42,7 +42,7 @@ func TestAHotfixGoesAheadOfEarlierEnvironments(t *testing.T) {
 			e.mergeForBoth(2, "2", "3")
 			a := e.ends(3, "11111")
 			e.check(e.approveHotfix("alice", "outage", a))
-			_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: a.Op, Gate: a.Report.Green.Hotfixes[0].Gate, Env: "prod", By: "github:carol"}})
+			_, err := approving.Revoke(e.t.Context(), e.Stage, e.client(), approving.Revocation{Act: gate.Act{Op: a.Op, Gate: a.Report.Green.Hotfixes[0].Gate, Env: "prod", By: "github:carol"}})
 			e.check(err)
 			e.ends(3, "11111")
 		},
@@ -66,7 +66,7 @@ func TestARevocationOutweighsEarlierApprovals(t *testing.T) {
 			e.revoke("pr-1")
 			a := e.ends(3, "11111")
 			promote := func() error {
-				_, err := applying.Promote(e.t.Context(), e.Stage, applying.PromoteInput{ApplyInput: applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}}, Head: e.tip})
+				_, err := applying.Promote(e.t.Context(), e.Stage, applying.PromoteInput{ApplyInput: applying.ApplyInput{Client: e.client(), Branch: "main", Env: "prod", Dir: e.t.TempDir(), Journal: noJournal{}}, Head: e.tip})
 				return err
 			}
 			e.contains(fmt.Sprint(promote(), e.planner.state["b"]), "(--gate)1")

@@ -46,8 +46,8 @@ func (e *estate) anHourLater() { e.Now = func() time.Time { return time.Now().Ad
 func (e *estate) approveHotfix(login, reason string, a *applying.Apply) (err error) {
 	e.t.Helper()
 	h := a.Report.Green.Hotfixes[0]
-	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: h.Op, Gate: h.Gate, Env: "prod", By: "github:" + login, Note: reason}, Digest: h.Digest, Sources: h.Sources}}
-	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	in := approving.HandApproval{Client: e.client(), Approval: gate.Approval{Act: gate.Act{Op: h.Op, Gate: h.Gate, Env: "prod", By: "github:" + login, Note: reason}, Digest: h.Digest, Sources: h.Sources}}
+	in.Declaration, err = in.Client.Declaration(e.t.Context(), e.tip)
 	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}

@@ -22,16 +22,16 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 	wrong := e.plan(2).Report.Digest
 	e.merge(1)
 	a := e.apply("111")
-	d, err := e.site().Declaration(t.Context(), e.tip)
+	d, err := e.client().Declaration(t.Context(), e.tip)
 	e.check(err)
 	approve := func(op, name string, plan digest.Digest) string {
-		_, err := approving.Approve(t.Context(), e.Stage, approving.HandApproval{Site: e.site(), Declaration: d, Approval: gate.Approval{
+		_, err := approving.Approve(t.Context(), e.Stage, approving.HandApproval{Client: e.client(), Declaration: d, Approval: gate.Approval{
 			Act: gate.Act{Op: op, Gate: name, By: "github:alice"}, Digest: plan,
 		}})
 		return fmt.Sprint(err)
 	}
 	for _, name := range []string{"pr-apply", project.RoundGate("pr-apply", 2), project.WaveGate("release", 2)} {
-		_, err := guards.ManualGates{Stage: e.Stage, Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
+		_, err := guards.ManualGates{Stage: e.Stage, Client: e.client(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
 		e.check(err)
 		want := report.Line{Op: a.Op, Gate: name, Digest: a.Report.Digest, Env: "prod"}
 		if name == a.Report.Gate { // the others were asked without a plan

@@ -25,7 +25,7 @@ func TestTheLedgerHasEachOutcomeOfAFailedApply(t *testing.T) {
 	e.merge(2)
 	e.apply("322")
 
-	history, err := auditing.Changes(t.Context(), e.site(), &project.Declaration{}, auditing.Filter{})
+	history, err := auditing.Changes(t.Context(), e.client(), &project.Declaration{}, auditing.Filter{})
 	e.check(err)
 	got := ""
 	for _, c := range history.Changes {

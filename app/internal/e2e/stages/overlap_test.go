@@ -55,7 +55,7 @@ func (e *estate) mergeDocs(number int) {
 }
 
 func (e *estate) approvers() string {
-	snap, err := e.site().Snapshot(e.t.Context())
+	snap, err := e.client().Snapshot(e.t.Context())
 	e.check(err)
 	applied, err := recording.LastApplied(snap, "", "prod")
 	e.check(err)
@@ -158,9 +158,9 @@ func TestAnOvertakenGateCounts(t *testing.T) {
 		e.mergeDocs(2)
 		second := e.waits("111", cover.CodeNotApproved)
 		e.open(first)
-		snap, err := e.site().Snapshot(e.t.Context())
+		snap, err := e.client().Snapshot(e.t.Context())
 		e.check(err)
-		if due, err := applying.CanResume(e.t.Context(), e.Stage, e.site(), snap, second); !due || err != nil {
+		if due, err := applying.CanResume(e.t.Context(), e.Stage, e.client(), snap, second); !due || err != nil {
 			e.t.Errorf("the waiting apply does not notice the approval: %v", err)
 		}
 	}
@@ -178,13 +178,13 @@ func TestAnOvertakenGateCounts(t *testing.T) {
 		},
 		"not after the newer commit is revoked": inSoak(func(e *estate) {
 			overtaken(e)
-			_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: "green-" + e.tip[:12], Gate: "pr-apply", By: "github:alice"}})
+			_, err := approving.Revoke(e.t.Context(), e.Stage, e.client(), approving.Revocation{Act: gate.Act{Op: "green-" + e.tip[:12], Gate: "pr-apply", By: "github:alice"}})
 			e.check(err)
 			e.waits("111", cover.CodeNotApproved)
 		}),
 		"nor after its pull request is": inSoak(func(e *estate) {
 			overtaken(e)
-			_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: "pr-1", Gate: "pr-apply", By: "github:alice"}})
+			_, err := approving.Revoke(e.t.Context(), e.Stage, e.client(), approving.Revocation{Act: gate.Act{Op: "pr-1", Gate: "pr-apply", By: "github:alice"}})
 			e.check(err)
 			e.waits("111", cover.CodeNotApproved)
 		}),
@@ -289,7 +289,7 @@ func TestAppliesThatStopPartWay(t *testing.T) {
 		},
 		"a cancel holds the rest until it is asked for": func(e *estate) {
 			cancelAfterFirst(e)
-			e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
+			e.check(applying.EndHolds(e.t.Context(), e.client(), "", "prod", rootstate.Scope{All: true}))
 			e.apply("211")
 			e.contains(e.planner.state["b"], "2")
 		},

@@ -20,9 +20,9 @@ func TestAQuorumAddsUpAcrossPlans(t *testing.T) {
 			e.contains(a.Report.Message, "1 of 2 approvals, by github:alice")
 			soFar(e, a, "alice")
 			vote(e, "carol", a)
-			snap, err := e.site().Ledger.Snapshot(e.t.Context())
+			snap, err := e.client().Ledger.Snapshot(e.t.Context())
 			e.check(err)
-			if due, err := applying.CanResume(e.t.Context(), e.Stage, e.site(), snap, a); !due {
+			if due, err := applying.CanResume(e.t.Context(), e.Stage, e.client(), snap, a); !due {
 				e.t.Errorf("the second approval resumes nothing: %v", err)
 			}
 			e.contains(loginsOf(e.ends(0, "21111").Report.Approval.ApprovedBy), "alice carol")

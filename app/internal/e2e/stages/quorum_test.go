@@ -43,10 +43,10 @@ func vote(e *estate, login string, a *applying.Apply) {
 // soFar compares the approvers that a note would name at the first gate of a stored apply.
 func soFar(e *estate, a *applying.Apply, logins string) {
 	e.t.Helper()
-	site := e.site()
-	snap, err := site.Ledger.Snapshot(e.t.Context())
+	client := e.client()
+	snap, err := client.Ledger.Snapshot(e.t.Context())
 	e.check(err)
-	v, err := applying.VerdictNow(e.t.Context(), e.Stage, site, snap, a, applying.ClosedGates(a)[0])
+	v, err := applying.VerdictNow(e.t.Context(), e.Stage, client, snap, a, applying.ClosedGates(a)[0])
 	e.check(err)
 	if got := loginsOf(gate.Names(v.Partial)); got != logins {
 		e.t.Errorf("so far %q, want %q: %s", got, logins, v.Message)
@@ -73,7 +73,7 @@ func (e *estate) audited(logins string) {
 
 // revokeAt revokes at one gate only.
 func (e *estate) revokeAt(op string) {
-	_, err := approving.Revoke(e.t.Context(), e.Stage, e.site(), approving.Revocation{Act: gate.Act{Op: op, Gate: "pr-apply", Env: "prod", By: "github:alice"}})
+	_, err := approving.Revoke(e.t.Context(), e.Stage, e.client(), approving.Revocation{Act: gate.Act{Op: op, Gate: "pr-apply", Env: "prod", By: "github:alice"}})
 	e.check(err)
 }
 
@@ -125,9 +125,9 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			e.freeze("app")
 			a := e.ends(3, "11111")
 			for _, want := range []report.CoverStatus{report.Covered, report.Uncovered} {
-				snap, err := e.site().Ledger.Snapshot(e.t.Context())
+				snap, err := e.client().Ledger.Snapshot(e.t.Context())
 				e.check(err)
-				shown, err := applying.WithoutLapsed(e.t.Context(), e.Stage, e.site(), snap, a, a.Merges[1])
+				shown, err := applying.WithoutLapsed(e.t.Context(), e.Stage, e.client(), snap, a, a.Merges[1])
 				e.check(err)
 				if row := shown.Report.Green.Cover[0]; row.Status != want {
 					e.t.Errorf("%+v, want %s", row, want)

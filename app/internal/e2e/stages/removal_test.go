@@ -144,7 +144,7 @@ var removalHistories = map[string]func(*estate){
 		e.has(1, "1,1,1")
 		e.planner.before = nil
 		e.mergeDocs(3)
-		e.check(applying.EndHolds(e.t.Context(), e.site(), "", "prod", rootstate.Scope{All: true}))
+		e.check(applying.EndHolds(e.t.Context(), e.client(), "", "prod", rootstate.Scope{All: true}))
 		e.has(0, "1,1,")
 	}),
 	"a disabled root is not destroyed": func(e *estate) {

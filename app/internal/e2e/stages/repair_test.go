@@ -25,7 +25,7 @@ func (e *estate) askToReplace(address string) {
 
 func (e *estate) askFor(r record.Repair) {
 	e.t.Helper()
-	env, err := repairing.Find(e.t.Context(), e.Stage, e.site(), "main", "prod")
+	env, err := repairing.Find(e.t.Context(), e.Stage, e.client(), "main", "prod")
 	e.check(err)
 	r.PR, r.Comment, r.At = 1, e.NewID(), e.Now()
 	e.check(env.Request(e.t.Context(), "", r, record.Account{}))
@@ -33,7 +33,7 @@ func (e *estate) askFor(r record.Repair) {
 }
 
 func (e *estate) nextRepair() (*repairing.Result, error) {
-	return repairing.Next(e.t.Context(), e.Stage, applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
+	return repairing.Next(e.t.Context(), e.Stage, applying.ApplyInput{Client: e.client(), Branch: "main", Env: "prod", Dir: e.t.TempDir()})
 }
 
 // repairs runs the one repair that is due, and compares how many replacements have started.
@@ -63,16 +63,16 @@ func (e *estate) approvedReplacement() *repairing.Result {
 }
 
 func storeRepair(e *estate, r record.Repair) {
-	e.check(repository.Pushed(e.site().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	e.check(repository.Pushed(e.client().Ledger.Update(e.t.Context(), "Edit", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return repository.RepairFiles(snap, "", r)
 	})))
 }
 
 func (e *estate) audit() auditing.Report {
 	e.t.Helper()
-	d, err := e.site().Declaration(e.t.Context(), e.tip)
+	d, err := e.client().Declaration(e.t.Context(), e.tip)
 	e.check(err)
-	result, err := auditing.Run(e.t.Context(), e.site(), d)
+	result, err := auditing.Run(e.t.Context(), e.client(), d)
 	e.check(err)
 	return result
 }

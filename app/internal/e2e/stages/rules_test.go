@@ -51,13 +51,13 @@ func TestChangingWhoApproves(t *testing.T) {
 		}),
 		"a freeze holds for a workspace member that is added later": inSoak(func(e *estate) {
 			act := func(ends bool) {
-				env, err := repairing.Find(e.t.Context(), e.Stage, e.site(), "main", "prod")
+				env, err := repairing.Find(e.t.Context(), e.Stage, e.client(), "main", "prod")
 				e.check(err)
 				_, err = env.Freeze(e.t.Context(), record.FreezeAct{Ends: ends, By: "github:alice", Reason: "sale", At: e.Now()}, strconv.Quote)
 				e.check(err)
 			}
 			frozen := func(projectName string) bool {
-				env, err := repository.EnvOf(e.t.Context(), e.site(), projectName, "prod")
+				env, err := repository.EnvOf(e.t.Context(), e.client(), projectName, "prod")
 				e.check(err)
 				return env.Root("db").Freeze != nil
 			}

@@ -54,7 +54,7 @@ func TestApproveWithoutReport(t *testing.T) {
 			e.merge(1)
 			_, err := e.tryApprove("pr-1", e.apply("111").Report.Digest, approving.HandApproval{})
 			e.check(err)
-			_, err = approving.OpsToRevoke(e.t.Context(), e.site(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
+			_, err = approving.OpsToRevoke(e.t.Context(), e.client(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
 			e.contains(fmt.Sprint(repository.ForUser(err)), "nothing was revoked")
 			e.revoke("pr-1")
 			e.apply("111")

@@ -31,7 +31,7 @@ func (e *estate) comment(login, body string) *forges.Comment {
 func planJob(e *estate, from, to string) report.Report {
 	e.edit(1, estateTF, from, to)
 	p := e.plan(1)
-	shown, err := recording.PlansShown(e.t.Context(), e.site(), 1, p)
+	shown, err := recording.PlansShown(e.t.Context(), e.client(), 1, p)
 	e.check(err)
 	if len(e.forge.comments) == 0 {
 		e.comment("robot", "")

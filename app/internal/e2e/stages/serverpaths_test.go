@@ -151,7 +151,7 @@ func (c *cell) resumedApply(settings string) attempt {
 
 	stop := errors.New("the server stops")
 	journal := &storedJournal{}
-	in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Dir: c.t.TempDir(), Journal: journal}
+	in := applying.ApplyInput{Client: c.client(), Branch: "main", Env: "prod", Dir: c.t.TempDir(), Journal: journal}
 	stopping := in
 	stopping.Held = func(context.Context, []int) (string, error) { return "", stop }
 	if _, err := applying.Run(c.t.Context(), c.Stage, stopping); !errors.Is(err, stop) || c.changed {
@@ -166,7 +166,7 @@ func (c *cell) resumedApply(settings string) attempt {
 		resumed = true
 		stored := &applying.Apply{}
 		c.check(json.Unmarshal(journal.data, stored))
-		in.Site = c.site()
+		in.Client = c.client()
 		done, _ := c.outcome(applying.Resume(c.t.Context(), c.Stage, in, stored))
 		if c.changed || strings.Contains(c.reason, foreignEdit) {
 			return done, nil

@@ -27,7 +27,7 @@ func TestAPlanMadeDuringTheMergeIsNotRecorded(t *testing.T) {
 	late := e.plan(1)
 	p.State, p.MergeCommit = engine.Merged, e.tip
 	stored := onePlan{Tree: e.git("rev-parse", e.tip+"^{tree}"), Status: string(late.Report.Status), Shown: late.Set.Shown()}
-	records, err := recording.Record(t.Context(), e.Stage, recording.RecordInput{Site: e.site(), Branch: "main", Tip: e.tip, Plans: stored})
+	records, err := recording.Record(t.Context(), e.Stage, recording.RecordInput{Client: e.client(), Branch: "main", Tip: e.tip, Plans: stored})
 	e.check(err)
 	if m := records[len(records)-1]; stored.Status != "nothing" || m.Approved == nil {
 		t.Errorf("after a plan with status %s, the record is %s", stored.Status, m.JSON())

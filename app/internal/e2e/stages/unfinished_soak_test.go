@@ -18,7 +18,7 @@ func TestTheAuditListsFailedReleasesAndRepairs(t *testing.T) {
 		c := gateRow{}.prepare(t)
 		c.git("update-ref", "refs/tags/ci/green/"+c.tip, c.tip)
 		_, waits := c.promote()
-		c.check(c.approveFrom(c.site(), "alice", waits))
+		c.check(c.approveFrom(c.client(), "alice", waits))
 		c.Drivers = refusedPlanner{c.planner}
 		c.promote()
 		audit := c.audit()

@@ -32,7 +32,7 @@ func (refusedPlanner) Apply(context.Context, engine.Planned, engine.Sink) (engin
 // rewriteLedger replaces a file, as someone who can push to the ledger could.
 func rewriteLedger(e *estate, path, content string) {
 	gittest.Write(e.t, e.remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{path: []byte(content)}})
-	_, err := e.site().Snapshot(e.t.Context())
+	_, err := e.client().Snapshot(e.t.Context())
 	e.check(err)
 }
 

@@ -9,24 +9,24 @@ import (
 
 // withAccounts returns the scope with its authors resolved again: former names are added, and unknown email addresses
 // are looked up.
-func withAccounts(ctx context.Context, site *repository.Site, scope applygates.Scope) (_ applygates.Scope, err error) {
+func withAccounts(ctx context.Context, client *repository.Client, scope applygates.Scope) (_ applygates.Scope, err error) {
 	if !scope.ReviewRules {
 		return scope, nil
 	}
-	scope.Records, err = repository.ResolveMerges(ctx, site, scope.Records)
+	scope.Records, err = repository.ResolveMerges(ctx, client, scope.Records)
 	if err != nil {
 		return scope, err
 	}
-	scope.Merges, err = repository.ResolveMerges(ctx, site, scope.Merges)
+	scope.Merges, err = repository.ResolveMerges(ctx, client, scope.Merges)
 	if err != nil {
 		return scope, err
 	}
 	if scope.Repair != nil {
-		scope.Requester, err = repository.WithOtherNames(ctx, site, []string{scope.Repair.By})
+		scope.Requester, err = repository.WithOtherNames(ctx, client, []string{scope.Repair.By})
 	}
 	if err != nil {
 		return scope, err
 	}
-	scope.Idle, err = repository.ResolveIdle(ctx, site, scope.Idle)
+	scope.Idle, err = repository.ResolveIdle(ctx, client, scope.Idle)
 	return scope, err
 }

@@ -24,7 +24,7 @@ import (
 // gates of earlier commits.
 type Approvals struct {
 	Stage  *stage.Stage
-	Site   *repository.Site
+	Client *repository.Client
 	Policy guards.Policy
 	Scope  applygates.Scope
 	// Release has the approval settings for the gates of a release. It is nil for an apply.
@@ -59,7 +59,7 @@ func IsKeyOf(key, op string, d digest.Digest) bool {
 
 // Plans returns the approved plans to pass to cover.Decide with fresh, newest first.
 func (a Approvals) Plans(ctx context.Context, snap *ledger.Snapshot, fresh cover.Side) ([]cover.Merge, error) {
-	scope, err := withAccounts(ctx, a.Site, a.Scope)
+	scope, err := withAccounts(ctx, a.Client, a.Scope)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (r planReader) read(ctx context.Context) (plans []cover.Merge, _ error) {
 }
 
 func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, error) {
-	v, err := CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)
+	v, err := CheckMerge(ctx, r.Client, r.snap, r.prefix, r.Policy, m)
 	if err != nil {
 		return cover.Merge{}, err
 	}
@@ -181,7 +181,7 @@ func (r planReader) invalidDependency(ctx context.Context, m record.Merge) (stri
 		if reliance.Approver != "" && len(together) < r.Needed() { // the quorum has been raised
 			return reliance.Op, nil
 		}
-		if valid, err := RelianceValid(ctx, r.Stage, r.Site, r.snap, r.prefix, r.Policy, reliance); err != nil || !valid {
+		if valid, err := RelianceValid(ctx, r.Stage, r.Client, r.snap, r.prefix, r.Policy, reliance); err != nil || !valid {
 			return reliance.Op, err
 		}
 	}

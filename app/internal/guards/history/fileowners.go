@@ -24,7 +24,7 @@ func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, 
 	if len(roots) == 0 && len(plans) == 1 {
 		return nil
 	}
-	rules, _, err := repository.OwnerRules(ctx, r.Site.Approvers(r.Policy.Env, nil), r.snap, r.Scope.Project)
+	rules, _, err := repository.OwnerRules(ctx, r.Client.Approvers(r.Policy.Env, nil), r.snap, r.Scope.Project)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, 
 // editedBy returns the changed files of each merge.
 func (r planReader) editedBy(ctx context.Context, merges []record.Merge) (edited [][]string, _ error) {
 	for _, m := range merges {
-		files, err := r.Site.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
+		files, err := r.Client.Clone.ChangedFiles(ctx, cmp.Or(m.Base, m.Commit+"^"), m.Commit)
 		if err != nil {
 			return nil, err
 		}

@@ -75,13 +75,13 @@ func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error
 }
 
 // Unreviewed returns the merges that some roots, or all if roots is nil, have deployed without an approval.
-func (r Records) Unreviewed(ctx context.Context, site *repository.Site, roots []string) ([]cover.Included, error) {
-	idle, err := r.NotRunBelow(ctx, site, rootstate.Span{}, guards.Origin{})
+func (r Records) Unreviewed(ctx context.Context, client *repository.Client, roots []string) ([]cover.Included, error) {
+	idle, err := r.NotRunBelow(ctx, client, rootstate.Span{}, guards.Origin{})
 	return rootstate.Range{}.Unreviewed(idle, roots), err
 }
 
 // NotRunBelow is like NotRun, for the plan of a pull request. below is the result of [Records.Below].
-func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below rootstate.Span, plan guards.Origin) (_ map[string]record.Idle, err error) {
+func (r Records) NotRunBelow(ctx context.Context, client *repository.Client, below rootstate.Span, plan guards.Origin) (_ map[string]record.Idle, err error) {
 	below.Idle, err = r.Idle(nil, nil)
 	if err != nil {
 		return nil, err
@@ -92,5 +92,5 @@ func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below r
 	if err != nil {
 		return nil, err
 	}
-	return repository.ResolveIdle(ctx, site, idle)
+	return repository.ResolveIdle(ctx, client, idle)
 }

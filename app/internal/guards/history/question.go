@@ -29,7 +29,7 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 	q.Related = a.Scope.Related(0)
 	q.Refuse = lists.Union(slices.Clone(q.Refuse), g.Unenforced)
 	if a.Scope.KindOf(g.Name).OutlivesCommit() {
-		snap, err := a.Site.Snapshot(ctx)
+		snap, err := a.Client.Snapshot(ctx)
 		if err != nil {
 			return guards.Question{}, err
 		}
@@ -42,11 +42,11 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 		}
 	}
 	rule, err := a.reviewRule(ctx, g, doc)
-	who := a.Site.Approvers(a.Policy.Env, rule)
+	who := a.Client.Approvers(a.Policy.Env, rule)
 	if g.Kind == applygates.Component {
 		repository.WithoutOwners(who)
 	}
-	return guards.Question{Site: a.Site, Project: a.Scope.Project, Query: q, Approvers: who}, err
+	return guards.Question{Client: a.Client, Project: a.Scope.Project, Query: q, Approvers: who}, err
 }
 
 // reviewRule is like ReviewRule, but lets a merge's authors approve if that merge already has a valid approval, on its
@@ -58,7 +58,7 @@ func (a Approvals) reviewRule(ctx context.Context, g applygates.Gate, doc *chang
 		failed = cmp.Or(failed, err)
 		return valid
 	}
-	rule, err := ReviewRule(ctx, a.Site, a.Scope, g.Name, doc)
+	rule, err := ReviewRule(ctx, a.Client, a.Scope, g.Name, doc)
 	return rule, cmp.Or(err, failed)
 }
 
@@ -68,7 +68,7 @@ func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none ro
 	if a.ownOnly || !a.Scope.ReviewRules || len(a.Scope.Merges) < 2 {
 		return none, nil
 	}
-	snap, err := a.Site.Ledger.Offline(ctx)
+	snap, err := a.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -93,7 +93,7 @@ func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none ro
 // keepsApproval reports whether a merge's own approval is still valid. To save requests to the forge, it returns false
 // unless one of the merge's authors has approved at the gate's op, because only then does the answer matter.
 func (a Approvals) keepsApproval(ctx context.Context, g applygates.Gate, m record.Merge) (bool, error) {
-	snap, err := a.Site.Ledger.Offline(ctx)
+	snap, err := a.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -103,14 +103,14 @@ func (a Approvals) keepsApproval(ctx context.Context, g applygates.Gate, m recor
 	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return authors.Wrote(l.ResolvedBy) }) {
 		return false, err
 	}
-	v, err := CheckMerge(ctx, a.Site, snap, records.prefix, a.Policy, m)
+	v, err := CheckMerge(ctx, a.Client, snap, records.prefix, a.Policy, m)
 	return v.Open && len(v.Lacks) == 0, err
 }
 
 // ReviewRule completes [applygates.Scope.Review] with the reviews on the forge. Without a reviewed pull request
 // nobody could have one, so none is required.
-func ReviewRule(ctx context.Context, site *repository.Site, scope applygates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	scope, err := withAccounts(ctx, site, scope)
+func ReviewRule(ctx context.Context, client *repository.Client, scope applygates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	scope, err := withAccounts(ctx, client, scope)
 	if err != nil {
 		return nil, err
 	}
@@ -118,11 +118,11 @@ func ReviewRule(ctx context.Context, site *repository.Site, scope applygates.Sco
 	if !afterReview {
 		return rule, nil
 	}
-	if site.Forge == nil {
+	if client.Forge == nil {
 		return nil, repository.ErrNoReviews
 	}
 	for _, number := range scope.ReviewedPulls(doc) {
-		reviewers, err := site.CurrentReviewers(ctx, number)
+		reviewers, err := client.CurrentReviewers(ctx, number)
 		if err != nil {
 			return nil, err
 		}

@@ -60,14 +60,14 @@ func AfterRevocations(ctx context.Context, g guards.ManualGates) (guards.ManualG
 	if len(g.Authors.Approved) == 0 {
 		return g, nil
 	}
-	snap, err := g.Site.Ledger.Offline(ctx)
+	snap, err := g.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return g, err
 	}
 	approved := g.Authors.Approved
 	g.Authors.Approved = nil
 	for _, m := range approved {
-		v, err := CheckMerge(ctx, g.Site, snap, project.LedgerPrefix(g.Project), g.Policy, m)
+		v, err := CheckMerge(ctx, g.Client, snap, project.LedgerPrefix(g.Project), g.Policy, m)
 		if err != nil {
 			return g, err
 		}

@@ -16,17 +16,17 @@ var ErrNoForge = errors.New("approvals must be signed, so the forge has to confi
 
 // confirmMerge asks the forge whether a merge record names the right pull request. Merge records are
 // not signed, so a forged one could otherwise reuse the approval of an old or unmerged pull request.
-func confirmMerge(ctx context.Context, site *repository.Site, m record.Merge) (bool, error) {
-	if site.Forge == nil {
+func confirmMerge(ctx context.Context, client *repository.Client, m record.Merge) (bool, error) {
+	if client.Forge == nil {
 		return false, ErrNoForge
 	}
-	change, err := site.Forge.Change(ctx, site.Repo, *m.PR)
+	change, err := client.Forge.Change(ctx, client.Repo, *m.PR)
 	if errors.Is(err, forges.ErrNotFound) {
 		return false, nil
 	}
 	if err != nil || change.State != engine.Merged {
 		return false, err
 	}
-	commit, err := repository.MergeCommit(ctx, site, change)
+	commit, err := repository.MergeCommit(ctx, client, change)
 	return commit == m.Commit && m.Op == project.OpPull(*m.PR, project.ProjectOfOp(m.Op)), err
 }

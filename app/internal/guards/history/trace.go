@@ -20,7 +20,7 @@ import (
 type Trace struct {
 	// Records must be read before planning starts, because the plan does not reflect later applies.
 	Records Records
-	Site    *repository.Site
+	Client  *repository.Client
 	Project Project
 	// Line is the branch's mainline, newest first.
 	Line []git.Commit
@@ -54,7 +54,7 @@ type pastReader struct {
 
 // Read returns the history of each planned root.
 func (t Trace) Read(ctx context.Context) (Roots, error) {
-	r := &pastReader{Trace: t, edits: newEdits(t.Site.Clone, t.Project, t.Records.env)}
+	r := &pastReader{Trace: t, edits: newEdits(t.Client.Clone, t.Project, t.Records.env)}
 	recent, err := r.readRecent()
 	if err != nil {
 		return Roots{}, err
@@ -124,7 +124,7 @@ func (r *pastReader) code(ctx context.Context) rootstate.Code {
 // changes reports whether a merge edited a root's settings, or its present or deployed input files.
 func (r *pastReader) changes(ctx context.Context, m record.Merge, root string) bool {
 	if len(r.edits.Declarations(ctx, m)) > 0 {
-		if _, err := r.Site.Declaration(ctx, m.Base); errors.Is(err, project.ErrNoDeclaration) {
+		if _, err := r.Client.Declaration(ctx, m.Base); errors.Is(err, project.ErrNoDeclaration) {
 			return false // the code from before chant counts as reviewed
 		}
 	}

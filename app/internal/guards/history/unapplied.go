@@ -78,7 +78,7 @@ func (r Records) decidesFor(l gate.Record, members []string) bool {
 
 // Below returns the recorded merges that a pull request's plan of the roots was made on top of, and that the
 // environment has not completely applied. It returns none if the environment deploys only by releases.
-func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
+func (r Records) Below(ctx context.Context, client *repository.Client, plan guards.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
 	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
 	if err != nil {
 		return span, err
@@ -92,7 +92,7 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.O
 	if env.Base() != "" {
 		walk = git.Walk{Max: repository.SearchDepth, Stop: env.Base()}
 	}
-	line, err := repository.MainlineOf(site, r.snap, r.env, r.projectName()).Walk(ctx, plan.Base, walk)
+	line, err := repository.MainlineOf(client, r.snap, r.env, r.projectName()).Walk(ctx, plan.Base, walk)
 	if errors.Is(err, git.ErrUnknownRevision) { // the apply is newer than this clone, and so than the plan
 		return span, nil
 	} else if err != nil {
@@ -105,7 +105,7 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.O
 	span.Range = rootstate.Range{Commits: repository.SHAs(line), Ahead: env.Commits().Ahead}
 	for _, root := range roots {
 		if at := span.Ahead[root]; at != "" && !slices.Contains(span.Commits, at) {
-			if newer, _ := site.Clone.IsAncestor(ctx, plan.Base, at); newer { // it has applied the plan's whole base
+			if newer, _ := client.Clone.IsAncestor(ctx, plan.Base, at); newer { // it has applied the plan's whole base
 				span.Commits = slices.Insert(span.Commits, 0, at)
 			}
 		}
@@ -113,7 +113,7 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.O
 	span.Records = records
 	span.Merges = rootstate.WithNewNames(records, plan.Renamed, span.HasApplied)
 	if env.Base() == "" && len(records) == 0 {
-		line, err = r.awaitingFirstRecord(ctx, site, line)
+		line, err = r.awaitingFirstRecord(ctx, client, line)
 	}
 	span.Unrecorded = aboveRecords(line, span)
 	return span, err
@@ -121,11 +121,11 @@ func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.O
 
 // awaitingFirstRecord returns the commits of a line that still need a merge record: those after the environment was
 // declared and after the last green commit. Older code counts as reviewed.
-func (r Records) awaitingFirstRecord(ctx context.Context, site *repository.Site, line []git.Commit) ([]git.Commit, error) {
+func (r Records) awaitingFirstRecord(ctx context.Context, client *repository.Client, line []git.Commit) ([]git.Commit, error) {
 	if len(line) < 2 {
 		return nil, nil
 	}
-	green, err := repository.LastGreen(ctx, site, line)
+	green, err := repository.LastGreen(ctx, client, line)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (r Records) awaitingFirstRecord(ctx context.Context, site *repository.Site,
 		if c.SHA == green || c.Parent == "" {
 			return line[:i], nil
 		}
-		if predates, err := repository.Predates(ctx, site, c.Parent, r.env); err != nil || predates {
+		if predates, err := repository.Predates(ctx, client, c.Parent, r.env); err != nil || predates {
 			return line[:i], err
 		}
 	}

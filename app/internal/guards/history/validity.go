@@ -19,18 +19,18 @@ import (
 )
 
 // RelianceValid reports whether the approval of another commit's code is still valid.
-func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p guards.Policy, r record.Reliance) (bool, error) {
+func RelianceValid(ctx context.Context, st *stage.Stage, client *repository.Client, snap *ledger.Snapshot, prefix string, p guards.Policy, r record.Reliance) (bool, error) {
 	m, err := repository.ReadMerge(snap, prefix, p.Env.Name, r.Commit)
 	if err != nil || m == nil {
 		return false, err
 	}
 	if m.Approved != nil && r.Op == m.Op && r.Approver == "" {
-		v, err := CheckMerge(ctx, site, snap, prefix, p, *m)
+		v, err := CheckMerge(ctx, client, snap, prefix, p, *m)
 		return v.Open, err
 	}
 	var rule *gate.ReviewRule
 	if p.ReviewRules {
-		authors, err := repository.ResolveAuthors(ctx, site, *m)
+		authors, err := repository.ResolveAuthors(ctx, client, *m)
 		if err != nil {
 			return false, err
 		}
@@ -39,7 +39,7 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	q := guards.GateQuery(st, p, r.Op, r.Digest)
 	q.Gate = r.Gate
 	q.Rule = p.Rule(r.Op, r.Gate)
-	v, err := guards.DecideGate(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
+	v, err := guards.DecideGate(ctx, snap, prefix, q, client.Approvers(p.Env, rule), gate.Facts{})
 	if r.Approver != "" {
 		return len(v.ByDigest.Unenforced) == 0 && slices.Contains(gate.Names(slices.Concat(v.Counted, v.Partial)), r.Approver), err
 	}
@@ -47,19 +47,19 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 }
 
 // CheckMerge decides whether the approval in a merge record is still valid, except for the members in Lacks.
-func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p guards.Policy, m record.Merge) (gate.Verdict, error) {
-	rule, err := guards.CurrentRule(ctx, site, p, m)
+func CheckMerge(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, prefix string, p guards.Policy, m record.Merge) (gate.Verdict, error) {
+	rule, err := guards.CurrentRule(ctx, client, p, m)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
 	q, facts := MergeQuery(p, m)
-	v, err := guards.DecideGate(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
+	v, err := guards.DecideGate(ctx, snap, prefix, q, client.Approvers(p.Env, rule), facts)
 	if err != nil || !v.Open || !q.Rule.Signed() {
 		return v, err
 	}
 	v.Open = v.Basis.Sources == facts.Sources
 	if v.Open {
-		v.Open, err = confirmMerge(ctx, site, m)
+		v.Open, err = confirmMerge(ctx, client, m)
 	}
 	if !v.Open {
 		v.Reason = gate.Reason{Code: gate.CodeOtherSources, Message: "the merge record does not match the signed approval"}

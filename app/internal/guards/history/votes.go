@@ -101,7 +101,7 @@ func (a Approvals) Quorum(ctx context.Context, snap *ledger.Snapshot, approved [
 	if len(all) == 0 {
 		return q, nil
 	}
-	a.Scope, err = withAccounts(ctx, a.Site, a.Scope)
+	a.Scope, err = withAccounts(ctx, a.Client, a.Scope)
 	if err != nil {
 		return q, err
 	}
@@ -139,7 +139,7 @@ func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q roo
 	a.Scope.AtGates = olderThan(q, a.Scope)
 	a.Scope.Approved = func(m record.Merge) bool {
 		if _, known := valid[m.Commit]; !known && slices.ContainsFunc(q.Votes.Names(), applygates.AuthorsRule(m.Authors).Wrote) {
-			v, err := CheckMerge(ctx, a.Site, snap, a.records(snap).prefix, a.Policy, m)
+			v, err := CheckMerge(ctx, a.Client, snap, a.records(snap).prefix, a.Policy, m)
 			valid[m.Commit] = v.Open && len(v.Lacks) == 0
 			failed = cmp.Or(failed, err)
 		}
@@ -246,7 +246,7 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 	m.Evidence = b.Sources
 	q, facts := MergeQuery(r.Policy, m)
 	if q.Rule.Signed() {
-		confirmed, err := confirmMerge(ctx, r.Site, m)
+		confirmed, err := confirmMerge(ctx, r.Client, m)
 		if errors.Is(err, ErrNoForge) {
 			return none, nil
 		}
@@ -254,14 +254,14 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 			return none, err
 		}
 	}
-	rule, err := guards.CurrentRule(ctx, r.Site, r.Policy, m)
+	rule, err := guards.CurrentRule(ctx, r.Client, r.Policy, m)
 	if errors.Is(err, repository.ErrNoReviews) {
 		return none, nil
 	}
 	if err != nil {
 		return none, err
 	}
-	who := r.Site.Approvers(r.Policy.Env, rule)
+	who := r.Client.Approvers(r.Policy.Env, rule)
 	rules, _, err := repository.OwnerRules(ctx, who, r.snap, r.Scope.Project)
 	if err != nil {
 		return none, err

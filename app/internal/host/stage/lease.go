@@ -19,8 +19,8 @@ const leaseTTL = 5 * time.Minute
 
 // WithLease runs do while it holds an environment's lease. The error is a *lease.Held if another
 // run has it.
-func (*Stage) WithLease(ctx context.Context, site *repository.Site, env, projectName string, do func(*lease.Lease) error) error {
-	return new(SharedLease).With(ctx, site, env, projectName, do)
+func (*Stage) WithLease(ctx context.Context, client *repository.Client, env, projectName string, do func(*lease.Lease) error) error {
+	return new(SharedLease).With(ctx, client, env, projectName, do)
 }
 
 // SharedLease is the lease of one environment, which several applies of a process hold together. The first takes
@@ -33,9 +33,9 @@ type SharedLease struct {
 }
 
 // With is [Stage.WithLease] for one of the applies. If s is nil, nothing shares the lease.
-func (s *SharedLease) With(ctx context.Context, site *repository.Site, env, projectName string, do func(*lease.Lease) error) error {
+func (s *SharedLease) With(ctx context.Context, client *repository.Client, env, projectName string, do func(*lease.Lease) error) error {
 	s = cmp.Or(s, new(SharedLease))
-	held, err := s.join(ctx, site, env, projectName)
+	held, err := s.join(ctx, client, env, projectName)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (s *SharedLease) With(ctx context.Context, site *repository.Site, env, proj
 	return do(held)
 }
 
-func (s *SharedLease) join(ctx context.Context, site *repository.Site, env, projectName string) (*lease.Lease, error) {
+func (s *SharedLease) join(ctx context.Context, client *repository.Client, env, projectName string) (*lease.Lease, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := project.LeaseKey(env, projectName)
@@ -54,7 +54,7 @@ func (s *SharedLease) join(ctx context.Context, site *repository.Site, env, proj
 		s.users++
 		return s.held, nil
 	}
-	held, err := site.Leases.Acquire(ctx, key, "apply-"+env, leaseTTL)
+	held, err := client.Leases.Acquire(ctx, key, "apply-"+env, leaseTTL)
 	if other, ok := errors.AsType[*lease.Held](err); ok {
 		return nil, other
 	}

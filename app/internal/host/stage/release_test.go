@@ -22,7 +22,7 @@ type leased struct {
 	t      *testing.T
 	remote string
 	server *gittest.Server
-	site   *repository.Site
+	client *repository.Client
 }
 
 func newLeased(t *testing.T) *leased {
@@ -34,13 +34,13 @@ func newLeased(t *testing.T) *leased {
 		t.Fatal(err)
 	}
 	t.Cleanup(clone.Close)
-	l.site = &repository.Site{Clone: clone, Ledger: ledger.Open(clone, time.Now), Leases: lease.Open(clone, "a:1:0", lease.SystemClock())}
+	l.client = &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now), Leases: lease.Open(clone, "a:1:0", lease.SystemClock())}
 	return l
 }
 
 func (l *leased) with(do func(*lease.Lease)) {
 	l.t.Helper()
-	if err := l.With(l.t.Context(), l.site, "prod", "", func(held *lease.Lease) error { do(held); return nil }); err != nil {
+	if err := l.With(l.t.Context(), l.client, "prod", "", func(held *lease.Lease) error { do(held); return nil }); err != nil {
 		l.t.Fatal(err)
 	}
 }
@@ -48,7 +48,7 @@ func (l *leased) with(do func(*lease.Lease)) {
 // writeLast writes a file, and checks that the remote has it.
 func (l *leased) writeLast(name string) {
 	l.t.Helper()
-	written, err := l.WriteLast(l.t.Context(), l.site.Ledger, "Record", func(*ledger.Snapshot) ([]ledger.File, error) {
+	written, err := l.WriteLast(l.t.Context(), l.client.Ledger, "Record", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: name, Content: []byte("x")}}, nil
 	})
 	if err := repository.Pushed(written, err); err != nil {
@@ -110,7 +110,7 @@ func TestTheLastWriteLeavesTheLeaseOfAnotherHolder(t *testing.T) {
 	other := gittest.Write(t, l.remote, gittest.Commit{Branch: "other", Files: map[string][]byte{"x": gittest.Text("x")}})
 	l.with(func(held *lease.Lease) {
 		gittest.Run(t, l.remote, "update-ref", leaseRef, other)
-		if err := l.site.Clone.Fetch(t.Context(), held.Refspec()); err != nil {
+		if err := l.client.Clone.Fetch(t.Context(), held.Refspec()); err != nil {
 			t.Fatal(err)
 		}
 		l.writeLast("a")

@@ -28,15 +28,15 @@ func Must(t *testing.T, err error) {
 	}
 }
 
-// NewSite returns a new clone of a remote, with its ledger.
-func NewSite(t *testing.T, remote string) *repository.Site {
+// NewClient returns a new clone of a remote, with its ledger.
+func NewClient(t *testing.T, remote string) *repository.Client {
 	t.Helper()
 	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), remote, git.Auth{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(clone.Close)
-	return &repository.Site{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
+	return &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
 }
 
 // Identified declares gates that count only signed approvals.

@@ -21,7 +21,7 @@ func (r *run) unapplied(ctx context.Context) (result, error) {
 }
 
 func (r *run) recorded(ctx context.Context) (result, error) {
-	snap, err := r.site.Ledger.Snapshot(ctx)
+	snap, err := r.client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return result{}, err
 	}
@@ -40,7 +40,7 @@ func (r *run) recorded(ctx context.Context) (result, error) {
 }
 
 func (r *run) tagged(ctx context.Context) (result, error) {
-	refs, err := r.site.Clone.RemoteRefs(ctx, "refs/tags/"+green.GreenPrefix+r.change.MergeCommit)
+	refs, err := r.client.Clone.RemoteRefs(ctx, "refs/tags/"+green.GreenPrefix+r.change.MergeCommit)
 	if err == nil && len(refs) == 0 {
 		return r.unapplied(ctx)
 	}
@@ -52,7 +52,7 @@ func (r *run) applied(ctx context.Context) (result, error) {
 	if status.State != forges.StatusSuccess {
 		return r.unfinished(status), err
 	}
-	snap, err := r.site.Ledger.Snapshot(ctx)
+	snap, err := r.client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return result{}, err
 	}
@@ -68,7 +68,7 @@ func (r *run) applied(ctx context.Context) (result, error) {
 
 func (r *run) released(ctx context.Context) (result, error) {
 	ref := leasePrefix + project.LeaseKey(envName, "")
-	held, err := r.site.Clone.RemoteRefs(ctx, ref)
+	held, err := r.client.Clone.RemoteRefs(ctx, ref)
 	if len(held) > 0 {
 		return pending("%s exists", ref), nil
 	}
@@ -80,11 +80,11 @@ func (r *run) audit(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	declaration, err := r.site.Declaration(ctx, tip)
+	declaration, err := r.client.Declaration(ctx, tip)
 	if err != nil {
 		return result{}, err
 	}
-	report, err := auditing.Run(ctx, &r.site, declaration)
+	report, err := auditing.Run(ctx, &r.client, declaration)
 	if err != nil {
 		return result{}, err
 	}

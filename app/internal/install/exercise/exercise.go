@@ -39,7 +39,7 @@ type run struct {
 
 	id, dir  string
 	name     string // as the operator wrote it
-	site     repository.Client
+	client   repository.Client
 	info     forges.RepoInfo
 	login    string // chant's own
 	declared bool   // an earlier exercise has merged the declaration
@@ -72,8 +72,8 @@ func (e *Exercise) Run(ctx context.Context, name string) (Report, error) {
 		fix := "delete these refs if they exist: " + strings.Join(r.pushed, " ")
 		r.take(context.WithoutCancel(ctx), step{name: "cleanup", do: r.removeRefs, limit: pushTime, fix: fix})
 	}
-	if r.site.Clone != nil {
-		r.site.Clone.Close()
+	if r.client.Clone != nil {
+		r.client.Clone.Close()
 	}
 	r.report.Responses = e.Recorder.Responses()
 	return r.report, nil

@@ -37,19 +37,19 @@ func (r *run) propose(ctx context.Context, files map[string][]byte, p forges.Pro
 		return result{}, err
 	}
 	p.Base = r.info.DefaultBranch
-	change, err := r.site.Forge.OpenChange(ctx, r.site.Repo, p)
+	change, err := r.client.Forge.OpenChange(ctx, r.client.Repo, p)
 	r.change = change
 	return passed("opened %s", r.pullURL()), err
 }
 
 func (r *run) pullURL() string {
-	return r.info.HTMLURL + r.site.Repo.Instance.PullPath(r.change.Number)
+	return r.info.HTMLURL + r.client.Repo.Instance.PullPath(r.change.Number)
 }
 
 // onPull reads the pull request again before each look, and ends the wait if it was closed.
 func (r *run) onPull(look func(context.Context) (result, error)) func(context.Context) (result, error) {
 	return func(ctx context.Context) (result, error) {
-		change, err := r.site.Forge.Change(ctx, r.site.Repo, r.change.Number)
+		change, err := r.client.Forge.Change(ctx, r.client.Repo, r.change.Number)
 		if err != nil {
 			return result{}, err
 		}
@@ -64,7 +64,7 @@ func (r *run) onPull(look func(context.Context) (result, error)) func(context.Co
 // status returns the pull request's status for a stage. One that is missing has no State.
 func (r *run) status(ctx context.Context, stage string) (forges.Status, error) {
 	name := project.Context(stage, "", envName, false)
-	status, err := r.site.Forge.Status(ctx, r.site.Repo, r.change.Head, name)
+	status, err := r.client.Forge.Status(ctx, r.client.Repo, r.change.Head, name)
 	if errors.Is(err, forges.ErrNotFound) {
 		return forges.Status{Context: name}, nil
 	}
@@ -93,7 +93,7 @@ func (r *run) planned(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	note, err := r.site.Forge.FindNote(ctx, r.site.Repo, r.change.Number, project.NoteMarker(envName, ""))
+	note, err := r.client.Forge.FindNote(ctx, r.client.Repo, r.change.Number, project.NoteMarker(envName, ""))
 	if err != nil && !errors.Is(err, forges.ErrNotFound) {
 		return result{}, err
 	}
@@ -109,7 +109,7 @@ func (r *run) planned(ctx context.Context) (result, error) {
 
 // commandOf returns a person's newest comment with a command, or nil.
 func (r *run) commandOf(ctx context.Context, verb command.Verb) (*forges.Comment, error) {
-	comments, err := r.site.Forge.RecentComments(ctx, r.site.Repo, r.change.Number)
+	comments, err := r.client.Forge.RecentComments(ctx, r.client.Repo, r.change.Number)
 	for _, c := range slices.Backward(comments) {
 		if repository.ByMachine(c) || strings.HasPrefix(c.Body, "<!--") { // chant's own comments start with a marker
 			continue
@@ -133,7 +133,7 @@ func (r *run) asked(ctx context.Context) (result, error) {
 
 func (r *run) answered(ctx context.Context) (result, error) {
 	marker := fmt.Sprintf("%sanswer:%s-%d-", repository.CommentMarker, r.question.Kind, r.question.ID)
-	_, err := r.site.Forge.FindReply(ctx, r.site.Repo, r.question, marker)
+	_, err := r.client.Forge.FindReply(ctx, r.client.Repo, r.question, marker)
 	if errors.Is(err, forges.ErrNotFound) {
 		return pending("the comment has none"), nil
 	}
@@ -141,7 +141,7 @@ func (r *run) answered(ctx context.Context) (result, error) {
 }
 
 func (r *run) reviewed(ctx context.Context) (result, error) {
-	reviews, err := r.site.Forge.Reviews(ctx, r.site.Repo, r.change.Number)
+	reviews, err := r.client.Forge.Reviews(ctx, r.client.Repo, r.change.Number)
 	if err != nil {
 		return result{}, err
 	}

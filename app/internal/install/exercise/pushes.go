@@ -22,7 +22,7 @@ func (r *run) testLease() string { return leasePrefix + "exercise-" + r.id }
 
 // commit writes files on top of a revision.
 func (r *run) commit(ctx context.Context, rev, message string, files map[string][]byte) (string, error) {
-	clone := r.site.Clone
+	clone := r.client.Clone
 	parent, err := clone.Commit(ctx, rev)
 	if err != nil {
 		return "", err
@@ -55,14 +55,14 @@ func (r *run) create(ctx context.Context, ref, message string, files map[string]
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pushTime)
 	defer cancel()
-	return r.site.Clone.PushRef(ctx, commit, ref, "")
+	return r.client.Clone.PushRef(ctx, commit, ref, "")
 }
 
 func (r *run) pushBranch(ctx context.Context) (result, error) {
 	if err := r.skipEarlierWebhooks(ctx); err != nil {
 		return failed("%v", err).fixBy("run the exercise with the server's user and configuration"), nil
 	}
-	if err := r.AddWebhook(ctx, r.site.Repo); err != nil {
+	if err := r.AddWebhook(ctx, r.client.Repo); err != nil {
 		return failed("%v", err).fixBy("let chant's account manage the repository's webhooks"), nil
 	}
 	return passed("pushed a test branch"), r.create(ctx, r.testBranch(), "Test a push [skip ci]", nil)
@@ -83,7 +83,7 @@ func (r *run) pushStaleLease(ctx context.Context) (result, error) {
 func (r *run) pushAtomically(ctx context.Context) (result, error) {
 	branch := r.testBranch()
 	lease := r.testLease()
-	before, err := r.site.Clone.RemoteRefs(ctx, branch, lease)
+	before, err := r.client.Clone.RemoteRefs(ctx, branch, lease)
 	if err != nil {
 		return result{}, err
 	}
@@ -91,10 +91,10 @@ func (r *run) pushAtomically(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	if err := r.site.Clone.PushAndDelete(ctx, git.Move{Ref: branch, Old: before[branch], New: next}, lease, before[lease]); err != nil {
+	if err := r.client.Clone.PushAndDelete(ctx, git.Move{Ref: branch, Old: before[branch], New: next}, lease, before[lease]); err != nil {
 		return result{status: doctor.Warning, message: "it failed, so applies will release their leases in a separate push: " + err.Error()}, ctx.Err()
 	}
-	after, err := r.site.Clone.RemoteRefs(ctx, branch, lease)
+	after, err := r.client.Clone.RemoteRefs(ctx, branch, lease)
 	if after[branch] != next || after[lease] != "" {
 		return failed("the forge accepted the push, but does not show both changes").fixBy("let chant reach the forge without a git cache or mirror"), err
 	}
@@ -103,9 +103,9 @@ func (r *run) pushAtomically(ctx context.Context) (result, error) {
 
 // removeRefs deletes the test branches and the test lease. That also closes a pull request that is still open.
 func (r *run) removeRefs(ctx context.Context) (result, error) {
-	left, err := r.site.Clone.RemoteRefs(ctx, r.pushed...)
+	left, err := r.client.Clone.RemoteRefs(ctx, r.pushed...)
 	for ref, commit := range left {
-		err = errors.Join(err, r.site.Clone.PushRef(ctx, "", ref, commit))
+		err = errors.Join(err, r.client.Clone.PushRef(ctx, "", ref, commit))
 	}
 	return passed("the test branches and the test lease are deleted"), err
 }

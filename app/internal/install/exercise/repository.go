@@ -38,7 +38,7 @@ func (r *run) open(ctx context.Context) (result, error) {
 	if err != nil {
 		return result{}, err
 	}
-	r.site = repository.Client{Repo: repo, Forge: forge, Clone: clone, Ledger: ledger.Open(clone, time.Now), DefaultBranch: info.DefaultBranch}
+	r.client = repository.Client{Repo: repo, Forge: forge, Clone: clone, Ledger: ledger.Open(clone, time.Now), DefaultBranch: info.DefaultBranch}
 	r.info = info
 	r.login = self.Login
 	return passed("chant reaches it as %s", self.Login), nil
@@ -46,7 +46,7 @@ func (r *run) open(ctx context.Context) (result, error) {
 
 func (r *run) checkScratch(ctx context.Context) (result, error) {
 	c := contents{login: r.login, defaultBranch: r.info.DefaultBranch, credentials: slices.ContainsFunc(r.Config.Credentials, r.isOwn)}
-	refs, err := r.site.Clone.RemoteRefs(ctx, "refs/heads/*")
+	refs, err := r.client.Clone.RemoteRefs(ctx, "refs/heads/*")
 	if err != nil {
 		return result{}, err
 	}
@@ -73,11 +73,11 @@ func (r *run) checkScratch(ctx context.Context) (result, error) {
 
 func (r *run) isOwn(entry config.Credentials) bool {
 	repo, err := r.Config.Named(entry.Repository)
-	return err == nil && repo.Instance == r.site.Repo.Instance && strings.EqualFold(repo.FullName(), r.site.Repo.FullName())
+	return err == nil && repo.Instance == r.client.Repo.Instance && strings.EqualFold(repo.FullName(), r.client.Repo.FullName())
 }
 
 func (r *run) readDir(ctx context.Context, commit, dir string, files map[string][]byte) error {
-	entries, err := r.site.Clone.ListTree(ctx, commit, dir)
+	entries, err := r.client.Clone.ListTree(ctx, commit, dir)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (r *run) readDir(ctx context.Context, commit, dir string, files map[string]
 		case e.Type != "blob":
 			files[e.Path+"/"] = nil
 		case e.Path == workspaceFile || e.Path == configFile || e.Path == rootFile:
-			files[e.Path], err = r.site.Clone.ReadBlob(ctx, e.OID)
+			files[e.Path], err = r.client.Clone.ReadBlob(ctx, e.OID)
 		default:
 			files[e.Path] = nil
 		}
@@ -101,8 +101,8 @@ func (r *run) readDir(ctx context.Context, commit, dir string, files map[string]
 
 // fetchTip fetches the branches and ci tags, and returns the tip of the default branch.
 func (r *run) fetchTip(ctx context.Context) (string, error) {
-	if err := r.site.Clone.Fetch(ctx); err != nil {
+	if err := r.client.Clone.Fetch(ctx); err != nil {
 		return "", err
 	}
-	return r.site.Clone.Resolve(ctx, r.site.BranchRef(r.info.DefaultBranch))
+	return r.client.Clone.Resolve(ctx, r.client.BranchRef(r.info.DefaultBranch))
 }

@@ -35,7 +35,7 @@ func (r *run) readWebhooks(ctx context.Context) error {
 				return nil
 			}
 			before = d.ID
-			if d.Repo.Key() != r.site.Repo.Key() || r.inbox.seen[d.ID] {
+			if d.Repo.Key() != r.client.Repo.Key() || r.inbox.seen[d.ID] {
 				continue
 			}
 			if err := r.readWebhook(ctx, d.ID); err != nil {

@@ -95,16 +95,16 @@ type StageComments struct{}
 
 // ReadPull implements recording.CommentReader.
 func (StageComments) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, projectName string, change engine.Change) error {
-	return silentJob(st, env, projectName, in.Progress).handler().ReadPull(ctx, in.Site, change, nil)
+	return silentJob(st, env, projectName, in.Progress).handler().ReadPull(ctx, in.Client, change, nil)
 }
 
 // ReadGreen implements applying.CommentReader.
 func (StageComments) ReadGreen(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) error {
 	r := silentJob(st, t.Policy.Env, in.Project, in.Progress)
-	if err := r.handler().ReadRevocable(ctx, in.Site); err != nil {
+	if err := r.handler().ReadRevocable(ctx, in.Client); err != nil {
 		return err
 	}
-	return r.handler().ReadGreen(ctx, in.Site, t)
+	return r.handler().ReadGreen(ctx, in.Client, t)
 }
 
 func silentJob(st *stage.Stage, env project.Env, projectName string, progress func(string)) Runner {

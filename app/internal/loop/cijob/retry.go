@@ -19,7 +19,7 @@ import (
 // AnnounceRetry implements applying.CommentReader. A job finds the failed apply in its notes.
 func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) (withdraw func()) {
 	r := silentJob(st, t.Policy.Env, in.Project, in.Progress)
-	client := in.Site
+	client := in.Client
 	_, at, placeErr := r.JobPlace(ctx, client)
 	failed, err := failedPulls(ctx, in, t)
 	if err := errors.Join(placeErr, err); err != nil {
@@ -50,7 +50,7 @@ const retryFailed = "the retry could not plan; see its log, and run the apply ag
 
 // failedPulls returns the target's pull requests whose notes show a failed apply.
 func failedPulls(ctx context.Context, in applying.ApplyInput, t applying.Target) (failed []engine.Change, _ error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -59,12 +59,12 @@ func failedPulls(ctx context.Context, in applying.ApplyInput, t applying.Target)
 		if m.PR == nil {
 			continue
 		}
-		posted, err := in.Site.Forge.FindNote(ctx, in.Site.Repo, *m.PR, project.NoteMarker(in.Env, in.Project))
+		posted, err := in.Client.Forge.FindNote(ctx, in.Client.Repo, *m.PR, project.NoteMarker(in.Env, in.Project))
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {
 			return nil, err
 		}
 		if strings.Contains(posted.Body, hosting.NotRetried) || strings.Contains(posted.Body, retryFailed) {
-			change, err := in.Site.Forge.Change(ctx, in.Site.Repo, *m.PR)
+			change, err := in.Client.Forge.Change(ctx, in.Client.Repo, *m.PR)
 			if err != nil {
 				return nil, err
 			}

@@ -25,7 +25,7 @@ func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recordin
 	if !env.ReviewApproves() {
 		return nil
 	}
-	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Project: projectName})
+	return m.takeMergedReviews(ctx, in.Client, change, place{Env: env, Project: projectName})
 }
 
 // TakeLateReviews counts the reviews that the forge lists only after the merge was recorded without an approval. If an

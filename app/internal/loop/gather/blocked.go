@@ -80,7 +80,7 @@ func (m *merge) awaiting(ctx context.Context) (mergestatus.Wait, error) {
 		return w, err
 	}
 	facts := mergestatus.Target{Merge: m.change.MergeCommit, ByJob: m.facts.Progress.ByJob}
-	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Project: m.at.Project})
+	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Client: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Project: m.at.Project})
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		if w, err := m.awaitingTip(ctx, t); err != nil || w.Reason != "" {
 			return w, err

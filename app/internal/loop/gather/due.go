@@ -112,7 +112,7 @@ func Unrecorded(ctx context.Context, client *repository.Client, branch string, e
 	if err != nil {
 		return nil, err
 	}
-	return recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
+	return recording.RecordInput{Client: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
 }
 
 // Includes reports whether a commit is among some.

@@ -269,7 +269,7 @@ func (r Reader) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.P
 	} else if outdated {
 		in.BaseMoved = tip
 	}
-	earlier, err := r.Store.Earlier(ctx, q.Site.Repo, q.Number, plan.Env, plan.Project, plan.Report.Digest)
+	earlier, err := r.Store.Earlier(ctx, q.Client.Repo, q.Number, plan.Env, plan.Project, plan.Report.Digest)
 	for _, p := range earlier {
 		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document, Failed: p.Report.Status == report.PlanFailed})
 	}
@@ -290,7 +290,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 		return applied, err
 	}
 	if q.Policy.Env.DeclaredAt == plan.Head { // a first declaration may lack a root that was merged since
-		files, _ := q.Site.Clone.ChangedFiles(ctx, plan.BaseTip, tip) // it fails after a rewrite, which the next check covers
+		files, _ := q.Client.Clone.ChangedFiles(ctx, plan.BaseTip, tip) // it fails after a rewrite, which the next check covers
 		if slices.ContainsFunc(files, tfscan.IsCode) {
 			return true, nil
 		}
@@ -298,11 +298,11 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 	// The comparison needs a checkout, so its result is stored.
 	fact := hosting.PullFact[hosting.Text]("current", q.Number, plan.Env, plan.Project)
 	checked := hosting.Text(fmt.Sprint(plan.ID, " ", tip))
-	if last, err := fact.Load(ctx, r.Facts, q.Site.Repo); err != nil || last == checked {
+	if last, err := fact.Load(ctx, r.Facts, q.Client.Repo); err != nil || last == checked {
 		return false, err
 	}
 	if moved, err := recording.SourcesMoved(ctx, r.Stage, q, plan.Head, tip); err != nil || moved {
 		return moved, err
 	}
-	return false, fact.Save(ctx, r.Facts, q.Site.Repo, checked)
+	return false, fact.Save(ctx, r.Facts, q.Client.Repo, checked)
 }

@@ -49,7 +49,7 @@ func (r Reader) boundOfHead(ctx context.Context, client *repository.Client, chan
 	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return repository.Bound{}, err
 	}
-	b, err := planning.PullInput{Site: client, Head: change.Head, BaseTip: tip}.Bound(ctx)
+	b, err := planning.PullInput{Client: client, Head: change.Head, BaseTip: tip}.Bound(ctx)
 	if err == nil && !slices.ContainsFunc(b.EnvsOf(change.BaseBranch, r.DefaultEnv), func(env project.Env) bool { return !env.InCI() }) {
 		return repository.Undeclared(), nil
 	}

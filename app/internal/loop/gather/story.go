@@ -195,7 +195,7 @@ func PullPlan(ctx context.Context, facts hosting.Facts, repo engine.Repo, number
 // stored, because the plan still has them after those merges have applied, until it is replaced.
 func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, in *note.Input) error {
 	fact := inheritedFact(q.Number, plan)
-	known, err := fact.Load(ctx, r.Facts, q.Site.Repo)
+	known, err := fact.Load(ctx, r.Facts, q.Client.Repo)
 	var others lineage.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {
 		_, others, err = recording.Split(ctx, snap, q)
@@ -216,5 +216,5 @@ func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recor
 	for part, merges := range parts {
 		known.Parts = append(known.Parts, inheritedPart{part, merges})
 	}
-	return fact.Save(ctx, r.Facts, q.Site.Repo, known)
+	return fact.Save(ctx, r.Facts, q.Client.Repo, known)
 }

@@ -54,10 +54,10 @@ func TestTwoPullRequestsCallOnceBetweenThem(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			forge := &noteForge{on: map[int][]string{}, losing: losing}
-			site := &repository.Client{Forge: forge}
+			client := &repository.Client{Forge: forge}
 			posts := &interleaved{memoryPosts: memoryPosts{}}
 			p := &Poster{Posts: posts}
-			say := func(number int) error { return p.Once(t.Context(), site, number, "<!-- m -->", "act now") }
+			say := func(number int) error { return p.Once(t.Context(), client, number, "<!-- m -->", "act now") }
 			posts.meanwhile = func() {
 				if err := say(2); (err != nil) != losing {
 					t.Error(err)

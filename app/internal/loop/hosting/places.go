@@ -13,7 +13,7 @@ import (
 
 // GreenTarget returns the newest green commit of a place, or the zero Target if none could apply.
 func (h *Host) GreenTarget(ctx context.Context, client *repository.Client, at place) (applying.Target, error) {
-	in := applying.ApplyInput{Site: client, Branch: at.Env.Branch, Env: at.Env.Name, Project: at.Project}
+	in := applying.ApplyInput{Client: client, Branch: at.Env.Branch, Env: at.Env.Name, Project: at.Project}
 	if j := h.Job; j != nil && j.Owns(at.Env.Name, at.Project) {
 		if j.Applying != nil {
 			return *j.Applying, nil

@@ -56,7 +56,7 @@ type Plan struct {
 
 // QuestionOf returns the input for deciding whether a plan is approved.
 func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy guards.Policy, who *repository.Approvers) recording.PullQuestion {
-	return recording.PullQuestion{Site: client, Policy: policy, Project: p.Project, Number: change.Number, Plan: p.StoredPlan, Who: who}
+	return recording.PullQuestion{Client: client, Policy: policy, Project: p.Project, Number: change.Number, Plan: p.StoredPlan, Who: who}
 }
 
 // Store reads a server's database. A host without one has NoStore.

@@ -94,7 +94,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
 	}
-	if due, err := r.Reader().TargetDue(ctx, in.Site, t, in.Project); err != nil || due {
+	if due, err := r.Reader().TargetDue(ctx, in.Client, t, in.Project); err != nil || due {
 		return err
 	}
 	return repository.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
@@ -103,7 +103,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 // Recorded refuses a commit that is still to be recorded. An apply asks again for the commit that it
 // has chosen, because a newer one can turn green while it takes its lease.
 func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit string) error {
-	commits, err := gather.Unrecorded(ctx, in.Site, in.Branch, project.Env{Name: in.Env})
+	commits, err := gather.Unrecorded(ctx, in.Client, in.Branch, project.Env{Name: in.Env})
 	if gather.Includes(commits, commit) {
 		return repository.Refusef("%s is applied when its merge is recorded", project.Short(commit))
 	}

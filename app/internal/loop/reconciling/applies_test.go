@@ -31,7 +31,7 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}}}
 	recorded := func() error {
 		client := looptest.Cloned(t, remote) // a new client, without cached reads
-		return s.Ready(t.Context(), applying.ApplyInput{Site: client, Branch: "main", Env: "prod"}, true)
+		return s.Ready(t.Context(), applying.ApplyInput{Client: client, Branch: "main", Env: "prod"}, true)
 	}
 	keep := func(sha string) { looptest.RecordMerge(t, remote, sha, first) }
 	keep(first)
@@ -70,7 +70,7 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 			t.Parallel()
 			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: oneRun{run: hosting.Run{Apply: &tt.run}}}}
 			ready := func(asked bool) error {
-				return s.Ready(t.Context(), applying.ApplyInput{Site: looptest.Cloned(t, remote), Branch: "main", Env: "prod"}, asked)
+				return s.Ready(t.Context(), applying.ApplyInput{Client: looptest.Cloned(t, remote), Branch: "main", Env: "prod"}, asked)
 			}
 			if err := ready(true); err != nil {
 				t.Errorf("asked for: %v", err)

@@ -89,7 +89,7 @@ func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client,
 	begun = true
 	var behind []project.Env
 	for _, env := range slices.DeleteFunc(b.EnvsOf(branch, r.DefaultEnv), project.Env.InCI) {
-		commits, err := recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
+		commits, err := recording.RecordInput{Client: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
 		if len(commits) > 0 {
 			behind = append(behind, env)
 			due[env.Name] = commits
@@ -234,7 +234,7 @@ func (r *Reconciler) queueDueRecords(ctx context.Context, client *repository.Cli
 	var first []string
 	var err error
 	if r.Queue.ByEnv() {
-		first, err = recording.FirstToRecord(ctx, recording.RecordInput{Site: client, Branch: branch, Tip: tip}, b, due)
+		first, err = recording.FirstToRecord(ctx, recording.RecordInput{Client: client, Branch: branch, Tip: tip}, b, due)
 	}
 	if err != nil {
 		return err

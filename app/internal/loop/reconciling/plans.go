@@ -101,7 +101,7 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 	defer r.announcePlan(ctx, client.Repo, change)()
 	done := &PlannedChange{BaseTip: tip, prefetched: &prefetched{pullRead: read}}
 	in := planning.PullInput{
-		Site: client, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
+		Client: client, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
 		Env: r.OnlyEnv,
 	}
 	if r.OnlyEnv == "" { // otherwise another process writes the note
@@ -146,7 +146,7 @@ func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, req
 
 // emptyPlan is stored for a pull request that the server has no environment for, so that it counts as planned.
 func (r *Reconciler) emptyPlan(ctx context.Context, in planning.PullInput, d *project.Declaration) ([]planning.PullPlan, error) {
-	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	mergeBase, err := in.Client.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, err
 	}

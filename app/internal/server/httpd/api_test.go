@@ -223,7 +223,7 @@ func TestRootsThatCannotBeReadAreNotLeftOutSilently(t *testing.T) {
 	t.Parallel()
 	s, _ := newEstate(t, engine.GitHub)
 	failure := errors.New("status 502")
-	s.server.Roots.Open = func(context.Context, string) (*repository.Site, error) { return nil, failure }
+	s.server.Roots.Open = func(context.Context, string) (*repository.Client, error) { return nil, failure }
 	s.call("alice", "/roots").want(t, http.StatusServiceUnavailable, "cannot read the roots of acme/mine")
 	failure = forges.ErrNotFound
 	s.call("alice", "/roots").want(t, http.StatusOK, `"name":"acme/mine"},"message":"Cannot read the repository.`)

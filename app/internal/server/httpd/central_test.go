@@ -35,7 +35,7 @@ func (s *site) declareUnderRules() (remote string) {
 		{Envs: []string{"prod"}, CentralRule: project.CentralRule{Name: "tags", Contact: "#security", WarnOnly: true, Policy: "hash"}},
 	}}
 	open := s.server.Roots.Open
-	s.server.Roots.Open = func(ctx context.Context, key string) (*repository.Site, error) {
+	s.server.Roots.Open = func(ctx context.Context, key string) (*repository.Client, error) {
 		client, err := open(ctx, key)
 		return repository.OnServer(client, server), err
 	}
@@ -84,7 +84,7 @@ func TestThePageAndTheAPIListTheServersRules(t *testing.T) {
 	s.call("alice", "/rules?env=prod").want(t, http.StatusOK, `"stopped":"someone else edited the ledger`)
 
 	failure := errors.New("status 502")
-	s.server.Roots.Open = func(context.Context, string) (*repository.Site, error) { return nil, failure }
+	s.server.Roots.Open = func(context.Context, string) (*repository.Client, error) { return nil, failure }
 	s.call("alice", "/rules").want(t, http.StatusServiceUnavailable, "cannot read the rules of acme/mine")
 	failure = forges.ErrNotFound
 	s.call("alice", "/rules").want(t, http.StatusOK, `"message":"Cannot read the repository.`)

@@ -233,7 +233,7 @@ func TestMissingChangesAreReported(t *testing.T) {
 
 	broken := s.seed(2, "other", report.Failed)
 	open := s.server.Roots.Open
-	s.server.Roots.Open = func(ctx context.Context, key string) (*repository.Site, error) {
+	s.server.Roots.Open = func(ctx context.Context, key string) (*repository.Client, error) {
 		if key == broken.Key() {
 			return nil, errors.New("the disk is full")
 		}

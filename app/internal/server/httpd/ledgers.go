@@ -85,7 +85,7 @@ func (rr *rootReader) openLog(ctx context.Context, repo store.Repo, shelf store.
 	if err != nil {
 		return repoLog{}, err
 	}
-	index, err := rr.openIndex(ctx, repo, shelf, ledger.Site, ledger.Declaration)
+	index, err := rr.openIndex(ctx, repo, shelf, ledger.Client, ledger.Declaration)
 	if err != nil {
 		return repoLog{}, err
 	}
@@ -96,7 +96,7 @@ func (rr *rootReader) openLog(ctx context.Context, repo store.Repo, shelf store.
 
 // openIndex returns the index of a fetched ledger. Building one can take seconds, so requests take turns, and
 // closing the page does not stop it.
-func (rr *rootReader) openIndex(ctx context.Context, repo store.Repo, shelf store.LedgerIndex, site *repository.Site, current *project.Declaration) (*auditing.Index, error) {
+func (rr *rootReader) openIndex(ctx context.Context, repo store.Repo, shelf store.LedgerIndex, client *repository.Client, current *project.Declaration) (*auditing.Index, error) {
 	unlock, waited := rr.inventory.Lock(repo.Key())
 	defer unlock()
 	if err := ctx.Err(); err != nil {
@@ -105,7 +105,7 @@ func (rr *rootReader) openIndex(ctx context.Context, repo store.Repo, shelf stor
 	if waited { // the other request may have built it
 		shelf.DropAhead()
 	}
-	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), site, current, shelf)
+	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), client, current, shelf)
 	if err == nil && index.Unstored != nil {
 		rr.log.Warn("storing the index of a ledger", "repository", repo.FullName(), "error", index.Unstored)
 	}

@@ -93,8 +93,8 @@ func releasedServer(t *testing.T, dir string) http.Handler {
 	db := sqltest.OpenAt(t, filepath.Join(work, "chant.db"))
 	remote := gittest.Bare(t)
 	gittest.Run(t, remote, "fetch", "-q", filepath.Join(work, "demo.bundle"), "refs/*:refs/*")
-	site := stagetest.NewSite(t, remote)
-	site.DefaultBranch = "main"
+	client := stagetest.NewClient(t, remote)
+	client.DefaultBranch = "main"
 	renderer, err := pages.New()
 	must(t, err)
 	fault := func(_ context.Context, err error) string {
@@ -106,7 +106,7 @@ func releasedServer(t *testing.T, dir string) http.Handler {
 		API: &api.Options{ExternalURL: "https://chant.example.com", Tokens: signin.NewTokens(nil, time.Now)},
 		Roots: &inventory.Reader{
 			Stage: &stage.Stage{Dir: t.TempDir(), DefaultEnv: "prod", NewID: rand.Text, Fault: fault},
-			Open:  func(context.Context, string) (*repository.Site, error) { return site, nil },
+			Open:  func(context.Context, string) (*repository.Client, error) { return client, nil },
 		},
 	}
 	return server.Handler()

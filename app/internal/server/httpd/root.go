@@ -45,7 +45,7 @@ func (h *rootPages) root(r *http.Request) (pages.Page, error) {
 			return pages.Message{Frame: h.out.frame(r, "Cannot read this root", "roots"), Text: strings.Join(repo.Problems, "\n")}, nil
 		}
 	}
-	if len(repos) == 0 || repos[0].Site == nil || q.Get("name") == "" {
+	if len(repos) == 0 || repos[0].Client == nil || q.Get("name") == "" {
 		return nil, store.ErrNotFound
 	}
 	return h.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Project: q.Get("member")}, q.Get("name"))
@@ -58,7 +58,7 @@ func (h *rootPages) removedRoot(r *http.Request, repo repoRoots, at inventory.Pl
 	if err != nil {
 		return nil, err
 	}
-	repo.Site = ledger.Site
+	repo.Client = ledger.Client
 	known, err := h.reader.readRoot(r, repo, inventory.Env{Place: at, Declaration: ledger.Declaration}, inventory.Root{Name: name}, nil)
 	if err != nil {
 		return nil, err
@@ -152,7 +152,7 @@ func (h *rootPages) addChanges(r *http.Request, page *pages.Root, repo repoRoots
 
 // readRoot returns what the ledger says about a root, for the request's filter.
 func (rr *rootReader) readRoot(r *http.Request, repo repoRoots, env inventory.Env, root inventory.Root, runs []storage.ListedRun) (auditing.Root, error) {
-	index, err := rr.openIndex(r.Context(), repo.stored, rr.shelfOf(repo.stored), repo.Site, env.Declaration)
+	index, err := rr.openIndex(r.Context(), repo.stored, rr.shelfOf(repo.stored), repo.Client, env.Declaration)
 	if err != nil {
 		return auditing.Root{}, err
 	}

@@ -46,11 +46,11 @@ func (s *site) declare(stopped map[string]record.Stop, roots ...string) (remote 
 	files[record.BasePath("", "prod")] = first.JSON()
 	files[record.HoldsPath("", "prod")] = record.Holds{Env: "prod", Commit: tip, Stopped: stopped}.JSON()
 	gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: files})
-	clone := stagetest.NewSite(t, remote)
+	clone := stagetest.NewClient(t, remote)
 	s.server.Roots = &inventory.Reader{
 		Stage: &stage.Stage{Dir: t.TempDir(), DefaultEnv: "prod", NewID: rand.Text, Fault: func(_ context.Context, err error) string { t.Error(err); return "" }},
-		Open: func(context.Context, string) (*repository.Site, error) {
-			return &repository.Site{Clone: clone.Clone, Ledger: clone.Ledger, DefaultBranch: "main"}, nil
+		Open: func(context.Context, string) (*repository.Client, error) {
+			return &repository.Client{Clone: clone.Clone, Ledger: clone.Ledger, DefaultBranch: "main"}, nil
 		},
 	}
 	return remote, merges

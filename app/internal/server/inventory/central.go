@@ -18,11 +18,11 @@ type Ruled struct {
 
 // ReadRules is Read without the roots. It fetches nothing for a repository that no central rule selects.
 func (r *Reader) ReadRules(ctx context.Context, repoKey string, others []string) (Repo, error) {
-	site, err := r.Open(ctx, repoKey)
-	if err != nil || len(repository.Central(site)) == 0 {
-		return Repo{Site: site}, err
+	client, err := r.Open(ctx, repoKey)
+	if err != nil || len(repository.Central(client)) == 0 {
+		return Repo{Client: client}, err
 	}
-	repo := Repo{Site: site}
+	repo := Repo{Client: client}
 	err = r.eachBranch(ctx, &repo, others, "rules", func(bound repository.Bound, branch string) error {
 		return repo.addRules(ctx, bound.EnvsOf(branch, r.Stage.DefaultEnv))
 	})
@@ -33,15 +33,15 @@ func (r *Reader) ReadRules(ctx context.Context, repoKey string, others []string)
 // may declare it.
 func (repo *Repo) addRules(ctx context.Context, envs []project.Env) error {
 	for _, env := range envs {
-		rules := repository.Central(repo.Site).In(env.Name).Requirements()
+		rules := repository.Central(repo.Client).In(env.Name).Requirements()
 		if len(rules) == 0 || slices.ContainsFunc(repo.Ruled, func(r Ruled) bool { return r.Env == env.Name }) {
 			continue
 		}
-		snap, err := repo.Site.Snapshot(ctx)
+		snap, err := repo.Client.Snapshot(ctx)
 		if err != nil {
 			return err
 		}
-		stop, err := repository.Unenforceable(ctx, repo.Site, snap, env)
+		stop, err := repository.Unenforceable(ctx, repo.Client, snap, env)
 		repo.Ruled = append(repo.Ruled, Ruled{Env: env.Name, Rules: rules, Stopped: stop.Description})
 		if err != nil {
 			return err

@@ -14,10 +14,10 @@ import (
 )
 
 // declared reads the roots of a declaration's commit as a plan would, but runs nothing.
-func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *project.Declaration, places []repository.StatusPlace) ([]Env, error) {
+func declared(ctx context.Context, st *stage.Stage, client *repository.Client, d *project.Declaration, places []repository.StatusPlace) ([]Env, error) {
 	dir := filepath.Join(st.Dir, "plan-"+st.NewID()) // a restart removes directories with this prefix
 	defer os.RemoveAll(dir)
-	checkout, release, err := repository.Borrow(ctx, site, d.Commit, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, client, d.Commit, filepath.Join(dir, "tree"))
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,7 @@ func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *pr
 			return nil, err
 		}
 		session, err := planning.NewSession(ctx, st, planning.PlanInput{
-			Site: site, Checkout: checkout, Project: p, Env: at.Env, Envs: d.Envs(st.DefaultEnv), Base: d.Commit, Head: d.Commit, RunDir: dir,
+			Client: client, Checkout: checkout, Project: p, Env: at.Env, Envs: d.Envs(st.DefaultEnv), Base: d.Commit, Head: d.Commit, RunDir: dir,
 		}, nil)
 		if err != nil {
 			return nil, err

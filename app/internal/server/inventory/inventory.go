@@ -80,7 +80,7 @@ func (e Env) Facts() (roots []mergestatus.Root) {
 
 // Repo is what could be read of a repository. Problems say what is missing or may be outdated.
 type Repo struct {
-	Site     *repository.Site
+	Client   *repository.Client
 	Envs     []Env
 	Ruled    []Ruled
 	Problems []string
@@ -89,7 +89,7 @@ type Repo struct {
 // Reader reads repositories. It is safe for concurrent use.
 type Reader struct {
 	Stage *stage.Stage
-	Open  func(ctx context.Context, repoKey string) (*repository.Site, error)
+	Open  func(ctx context.Context, repoKey string) (*repository.Client, error)
 
 	mu     sync.Mutex
 	caches map[cacheKey]*cache
@@ -113,11 +113,11 @@ type mainline struct {
 	line        rootstate.Line
 }
 
-func (c *cache) mainline(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, branch string, at Place) (mainline, error) {
+func (c *cache) mainline(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch string, at Place) (mainline, error) {
 	if known := c.lines[at]; known.tip == c.tip && known.ledger == snap.Tip() {
 		return known, nil
 	}
-	commits, err := repository.MainlineOf(site, snap, at.Env, at.Project).Of(ctx, branch)
+	commits, err := repository.MainlineOf(client, snap, at.Env, at.Project).Of(ctx, branch)
 	if err != nil {
 		return mainline{}, err
 	}
@@ -141,11 +141,11 @@ const fetchTimeout = 20 * time.Second
 
 // Read lists the environments of the default branch, of the branches that it names, and of others.
 func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs map[Place]rootstate.Run) (Repo, error) {
-	site, err := r.Open(ctx, repoKey)
+	client, err := r.Open(ctx, repoKey)
 	if err != nil {
 		return Repo{}, err
 	}
-	repo := Repo{Site: site}
+	repo := Repo{Client: client}
 	err = r.eachBranch(ctx, &repo, others, "roots", func(bound repository.Bound, branch string) error {
 		rulesErr := repo.addRules(ctx, bound.EnvsOf(branch, r.Stage.DefaultEnv))
 		return cmp.Or(r.readBranch(ctx, &repo, r.cacheOf(cacheKey{repoKey, branch}), bound, branch, runs), rulesErr)
@@ -155,7 +155,7 @@ func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs
 
 // eachBranch fetches and reads the branches that Read lists. An error becomes a problem with reading what.
 func (r *Reader) eachBranch(ctx context.Context, repo *Repo, others []string, what string, read func(_ repository.Bound, branch string) error) error {
-	branches := append([]string{repo.Site.DefaultBranch}, others...)
+	branches := append([]string{repo.Client.DefaultBranch}, others...)
 	for i := 0; i < len(branches); i++ {
 		branch := branches[i]
 		if slices.Index(branches, branch) < i {
@@ -183,48 +183,48 @@ func (repo *Repo) fetch(ctx context.Context, branch string) (repository.Bound, e
 	// Jobs share the clone, so closing a page must not kill git.
 	fetching, cancel := context.WithTimeout(context.WithoutCancel(ctx), fetchTimeout)
 	defer cancel()
-	site := repo.Site
-	if !site.Look(fetching, branch) {
-		if _, err := site.TipOf(fetching, branch); errors.Is(err, repository.ErrGone) {
+	client := repo.Client
+	if !client.Look(fetching, branch) {
+		if _, err := client.TipOf(fetching, branch); errors.Is(err, repository.ErrGone) {
 			return repository.Bound{}, err
 		}
-		site.Unreachable = true
+		client.Unreachable = true
 		repo.Problems = append(repo.Problems, "Cannot fetch "+branch+" or verify the ledger, so this page may be outdated.")
 	}
-	snap, err := site.Ledger.Offline(ctx)
+	snap, err := client.Ledger.Offline(ctx)
 	if err != nil {
 		return repository.Bound{}, err
 	}
-	site.GoOn(branch, snap)
-	tip, err := site.TipOf(ctx, branch)
+	client.GoOn(branch, snap)
+	tip, err := client.TipOf(ctx, branch)
 	if err != nil {
 		return repository.Bound{}, err
 	}
-	return site.BoundAt(ctx, tip)
+	return client.BoundAt(ctx, tip)
 }
 
 func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound repository.Bound, branch string, runs map[Place]rootstate.Run) error {
-	site, places := repo.Site, bound.Places(branch, r.Stage.DefaultEnv)
+	client, places := repo.Client, bound.Places(branch, r.Stage.DefaultEnv)
 	if len(places) == 0 {
 		return nil
 	}
-	snap, err := site.Snapshot(ctx)
+	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.tip != bound.Commit {
-		envs, err := declared(ctx, r.Stage, site, bound.Declaration, places)
+		envs, err := declared(ctx, r.Stage, client, bound.Declaration, places)
 		if err != nil {
 			return err
 		}
 		c.tip, c.envs = bound.Commit, envs
 	}
 	for _, env := range c.envs {
-		main, lineErr := c.mainline(ctx, site, snap, branch, env.Place)
-		lastGreen, err := repository.LastGreen(ctx, site, main.commits)
-		policy, policyErr := guards.InForce(ctx, site, snap, guards.PolicyOf(bound.Declaration, env.Settings), env.Project)
+		main, lineErr := c.mainline(ctx, client, snap, branch, env.Place)
+		lastGreen, err := repository.LastGreen(ctx, client, main.commits)
+		policy, policyErr := guards.InForce(ctx, client, snap, guards.PolicyOf(bound.Declaration, env.Settings), env.Project)
 		if err := errors.Join(lineErr, policyErr, err); err != nil {
 			return err
 		}

@@ -33,11 +33,11 @@ func newHistory(t *testing.T) *history {
 	files := stagetest.Readers(t, "off", "net", "app net", "dns")
 	files["chant.workspace.json"] = []byte(`{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "envs": [{"name": "prod", "branch": "main", "applyOnMerge": true}]}}`)
 	h.commits = []string{gittest.Write(t, h.remote, gittest.Commit{Branch: "main", Files: files})}
-	site := stagetest.NewSite(t, h.remote)
+	client := stagetest.NewClient(t, h.remote)
 	h.reader = &Reader{
 		Stage: &stage.Stage{Dir: t.TempDir(), NewID: rand.Text, Fault: func(_ context.Context, err error) string { return err.Error() }},
-		Open: func(context.Context, string) (*repository.Site, error) {
-			return &repository.Site{Clone: site.Clone, Ledger: site.Ledger, DefaultBranch: "main"}, nil
+		Open: func(context.Context, string) (*repository.Client, error) {
+			return &repository.Client{Clone: client.Clone, Ledger: client.Ledger, DefaultBranch: "main"}, nil
 		},
 	}
 	return h

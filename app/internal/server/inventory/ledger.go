@@ -11,7 +11,7 @@ import (
 
 // Ledger is a repository whose ledger has just been fetched.
 type Ledger struct {
-	Site *repository.Site
+	Client *repository.Client
 	// Declaration is that of the default branch. It is empty if there is no valid one.
 	Declaration *project.Declaration
 	// Envs are the names that it declares.
@@ -21,20 +21,20 @@ type Ledger struct {
 // Ledger fetches a repository's ledger, and reads no roots. It needs no valid declaration, because
 // the history outlasts that.
 func (r *Reader) Ledger(ctx context.Context, repoKey string) (Ledger, error) {
-	site, err := r.Open(ctx, repoKey)
+	client, err := r.Open(ctx, repoKey)
 	if err != nil {
 		return Ledger{}, err
 	}
-	repo := Repo{Site: site}
-	bound, boundErr := repo.fetch(ctx, site.DefaultBranch)
+	repo := Repo{Client: client}
+	bound, boundErr := repo.fetch(ctx, client.DefaultBranch)
 	if len(repo.Problems) > 0 || errors.Is(boundErr, repository.ErrGone) {
 		fetching, cancel := context.WithTimeout(context.WithoutCancel(ctx), fetchTimeout)
 		defer cancel()
-		if _, err := site.Ledger.Snapshot(fetching); err != nil {
+		if _, err := client.Ledger.Snapshot(fetching); err != nil {
 			return Ledger{}, err
 		}
 	}
-	l := Ledger{Site: site, Declaration: &project.Declaration{}}
+	l := Ledger{Client: client, Declaration: &project.Declaration{}}
 	if boundErr == nil {
 		l.Declaration = bound.Declaration
 		for _, env := range bound.Envs(r.Stage.DefaultEnv) {

@@ -53,14 +53,14 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return err
 	}
 	defer slot.leave()
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if errors.Is(err, matching.ErrArchived) {
 		return w.keepIfInterrupted(ctx, a)
 	}
 	if err != nil {
 		return retryLater(err)
 	}
-	if free, err := w.checkUnread(ctx, site, job); !free {
+	if free, err := w.checkUnread(ctx, client, job); !free {
 		return err
 	}
 	steps, control, err := w.control(untilStop, job.JobRow)
@@ -68,9 +68,9 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return err
 	}
 	defer control.stop()
-	steps = w.cancelSteps(steps, site.Repo, slot)
+	steps = w.cancelSteps(steps, client.Repo, slot)
 	start := time.Now()
-	done, journal, err := w.apply(steps, site, a, slot, control, w.holdSteps(site, job, control))
+	done, journal, err := w.apply(steps, client, a, slot, control, w.holdSteps(client, job, control))
 	var held *lease.Held
 	var refusal *repository.Refusal
 	switch {
@@ -90,10 +90,10 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 			return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 		})
 	case err != nil:
-		return w.reportOnCommit(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
+		return w.reportOnCommit(ctx, client, job.JobRow, a.Commit, a.Branch, "apply", err)
 	}
 	applying.MarkCancelled(done, runctl.Cancelled(steps))
-	return w.save(ctx, site, job, done, journal, time.Since(start))
+	return w.save(ctx, client, job, done, journal, time.Since(start))
 }
 
 // keepIfInterrupted ends the job of an archived repository, unless it has a run to resume once that is in use again.
@@ -106,13 +106,13 @@ func (w *applyWorker) keepIfInterrupted(ctx context.Context, a ApplyArgs) error 
 }
 
 // save stores the result and completes the job.
-func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs], done *applying.Apply, journal *storage.Journal, took time.Duration) error {
+func (w *applyWorker) save(ctx context.Context, client *repository.Client, job *river.Job[ApplyArgs], done *applying.Apply, journal *storage.Journal, took time.Duration) error {
 	a := job.Args
 	clearDrift, err := w.clearDrift(ctx, a, done)
 	if err != nil {
 		return err
 	}
-	notifyApply, err := w.announcer.notifyApply(ctx, site, done, a.asked())
+	notifyApply, err := w.announcer.notifyApply(ctx, client, done, a.asked())
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 		if err := notifyApply(tx, journal.ID()); err != nil {
 			return err
 		}
-		if err := w.audit(ctx, tx, site, journal, done); err != nil {
+		if err := w.audit(ctx, tx, client, journal, done); err != nil {
 			return err
 		}
 		return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
@@ -146,7 +146,7 @@ const serverActor = "server"
 
 // audit stores the audit row of an apply that has ended or was refused. The row names what approved the apply, or why it was
 // refused.
-func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Client, j *storage.Journal, a *applying.Apply) error {
+func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, client *repository.Client, j *storage.Journal, a *applying.Apply) error {
 	rep := a.Report
 	if rep.Status == report.Planned {
 		return nil
@@ -161,12 +161,12 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 	if rep.Refusal != "" {
 		row.Rule = string(rep.Refusal)
 	}
-	return w.Facts.AuditTx(ctx, tx, site.Repo, row)
+	return w.Facts.AuditTx(ctx, tx, client.Repo, row)
 }
 
 // apply resumes an interrupted apply of the environment, or else starts one.
-func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot, c *control, held runctl.Held) (*applying.Apply, *storage.Journal, error) {
-	in := applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Project: a.Project, Held: held, Unattended: true}
+func (w *applyWorker) apply(ctx context.Context, client *repository.Client, a ApplyArgs, s *applySlot, c *control, held runctl.Held) (*applying.Apply, *storage.Journal, error) {
+	in := applying.ApplyInput{Client: client, Branch: a.Branch, Env: a.Env, Project: a.Project, Held: held, Unattended: true}
 	in = applying.Beside(in, applying.Overlap{Lease: &s.env.lease})
 	running, err := w.runningIDs(ctx, a)
 	if err != nil {
@@ -186,21 +186,21 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	if err != nil {
 		return nil, nil, err
 	}
-	c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, stored.Apply.Report.Head)
+	c.subject = steplog.OfApply(client.Repo, a.Env, a.Project, stored.Apply.Report.Head)
 	dir := stored.Apply.Dir
 	defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
 	return w.resume(ctx, in, s, stored)
 }
 
 func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a ApplyArgs, s *applySlot, c *control) (*applying.Apply, *storage.Journal, error) {
-	site := in.Site
-	overlap, overlapErr := w.overlap(ctx, site, a, s)
-	stored, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Project)
+	client := in.Client
+	overlap, overlapErr := w.overlap(ctx, client, a, s)
+	stored, found, err := w.Facts.NewestRun(ctx, client.Repo, a.Env, a.Project)
 	if err := errors.Join(overlapErr, err); err != nil {
 		return nil, nil, err
 	}
 	in.Found = func(commit string) error {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, commit)
+		c.subject = steplog.OfApply(client.Repo, a.Env, a.Project, commit)
 		return nil
 	}
 	if len(overlap.Running) == 0 { // repairs and corrections run alone
@@ -221,23 +221,23 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 	if a.asked() {
 		scope := a.scope()
 		scope.AskedAt = gate.Timestamp(s.job.CreatedAt)
-		if err := applying.EndHolds(ctx, site, a.Project, a.Env, scope); err != nil {
+		if err := applying.EndHolds(ctx, client, a.Project, a.Env, scope); err != nil {
 			return nil, nil, err
 		}
 	}
 	in.Found = func(commit string) error {
-		c.subject = steplog.OfApply(site.Repo, a.Env, a.Project, commit)
-		if err := w.endLeaseWait(ctx, site.Repo, a); err != nil {
+		c.subject = steplog.OfApply(client.Repo, a.Env, a.Project, commit)
+		if err := w.endLeaseWait(ctx, client.Repo, a); err != nil {
 			return err
 		}
 		if err := w.Reconciler.Recorded(ctx, in, commit); err != nil || !a.asked() {
 			return err
 		}
-		return w.Reconciler.ShowRetry(ctx, site.Repo, stored, true)
+		return w.Reconciler.ShowRetry(ctx, client.Repo, stored, true)
 	}
-	j := w.Facts.NewJournal(site.Repo, a.Env, a.Project)
+	j := w.Facts.NewJournal(client.Repo, a.Env, a.Project)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal = w.journal(j, s, site)
+	in.Journal = w.journal(j, s, client)
 	in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
 	if found {
 		in.Earlier = stored.Apply
@@ -246,7 +246,7 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 	if err != nil && !j.Kept() {
 		dropRun(in.Dir) // a stored run needs its saved plans to resume
 		if a.asked() {
-			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, site.Repo, stored, false))
+			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, client.Repo, stored, false))
 		}
 	}
 	return done, j, err
@@ -258,9 +258,9 @@ const maxResumes = 20
 
 func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *applySlot, stored hosting.Run) (*applying.Apply, *storage.Journal, error) {
 	a := stored.Apply
-	j := w.Facts.Reopen(in.Site.Repo, stored)
+	j := w.Facts.Reopen(in.Client.Repo, stored)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal = w.journal(j, s, in.Site)
+	in.Journal = w.journal(j, s, in.Client)
 	in.SharedJournal = j.Shared()
 	in.Dir = a.Dir
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Stage, in, a) })

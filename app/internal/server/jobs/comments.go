@@ -38,39 +38,39 @@ func (*commandWorker) Timeout(*river.Job[CommandArgs]) time.Duration { return sh
 // Work runs the comment's commands, unless they have run before.
 func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) error {
 	a := job.Args
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	if err := w.readEarlierStops(ctx, site, a); errors.Is(err, &river.JobSnoozeError{}) {
+	if err := w.readEarlierStops(ctx, client, a); errors.Is(err, &river.JobSnoozeError{}) {
 		return err
 	} else if err != nil { // their own jobs report it
 		w.Log.WarnContext(ctx, "earlier comments are not read first", "error", err)
 	}
-	result, err := w.comments.readComment(ctx, site, a.Ref, a.Delivery)
+	result, err := w.comments.readComment(ctx, client, a.Ref, a.Delivery)
 	if errors.Is(err, &river.JobSnoozeError{}) {
 		return err
 	}
 	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, site, a.Ref, rejected))
+		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, client, a.Ref, rejected))
 	}
 	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
 		return retryAndReport(job.JobRow, err, func(string) error {
-			return commands.CommentForbidden(ctx, w.Reconciler.Commands(), site, a.Ref, refusal)
+			return commands.CommentForbidden(ctx, w.Reconciler.Commands(), client, a.Ref, refusal)
 		})
 	}
 	if err != nil {
 		return retryAndReport(job.JobRow, err, func(reference string) error {
-			return w.Reconciler.Commands().CommentFailed(ctx, site, a.Ref, reference)
+			return w.Reconciler.Commands().CommentFailed(ctx, client, a.Ref, reference)
 		})
 	}
 	if result == commands.Gone {
-		return retryLater(w.Unread.missing(ctx, site, a.Ref, a.Delivery))
+		return retryLater(w.Unread.missing(ctx, client, a.Ref, a.Delivery))
 	}
 	if len(job.Errors) > 0 {
-		commands.CommentRetried(ctx, w.Reconciler.Commands(), site, a.Ref)
+		commands.CommentRetried(ctx, w.Reconciler.Commands(), client, a.Ref)
 	}
-	return w.Unread.editUnread(ctx, site.Repo, withoutComment(a.Ref), func(tx *sql.Tx) error {
+	return w.Unread.editUnread(ctx, client.Repo, withoutComment(a.Ref), func(tx *sql.Tx) error {
 		_, err := river.JobCompleteTx[driver](ctx, tx, job)
 		return err
 	})
@@ -93,8 +93,8 @@ type commentReader struct {
 
 // readComment runs the commands of a comment and stores its outcome, unless it has one. It snoozes while
 // another job reads the comment.
-func (r *commentReader) readComment(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) (commands.Outcome, error) {
-	key := site.Repo.Key()
+func (r *commentReader) readComment(ctx context.Context, client *repository.Client, ref engine.CommentRef, delivery string) (commands.Outcome, error) {
+	key := client.Repo.Key()
 	unlock, err := awaitLock(ctx, r.replica, "comment", key, string(ref.Kind), strconv.FormatInt(ref.ID, 10))
 	if err != nil {
 		return "", err
@@ -108,12 +108,12 @@ func (r *commentReader) readComment(ctx context.Context, site *repository.Client
 		return "", err
 	}
 	result, err := parallel.Catch(func() (commands.Outcome, error) {
-		return r.loop.Commands().Handle(ctx, site, ref, delivery, horizon)
+		return r.loop.Commands().Handle(ctx, client, ref, delivery, horizon)
 	})
 	if err != nil || result == commands.Gone {
 		return result, err
 	}
-	return result, r.unreadItems.editUnread(ctx, site.Repo, withoutComment(ref), func(tx *sql.Tx) error {
+	return result, r.unreadItems.editUnread(ctx, client.Repo, withoutComment(ref), func(tx *sql.Tx) error {
 		if _, err := r.outcomes.Receive(ctx, tx, key, ref, r.now()); err != nil {
 			return err
 		}
@@ -139,8 +139,8 @@ func outcomeOf(o commands.Outcome) store.CommentOutcome {
 
 // readEarlierStops first runs the earlier comments of the pull request that revoke, freeze or cancel. A revocation ends
 // every approval before it on the ledger, so writing it late would also end those that were posted after it.
-func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.Client, a CommandArgs) error {
-	items, err := w.Reconciler.Unread(ctx, site.Repo)
+func (w *commandWorker) readEarlierStops(ctx context.Context, client *repository.Client, a CommandArgs) error {
+	items, err := w.Reconciler.Unread(ctx, client.Repo)
 	if err != nil || a.Ref.Number == 0 {
 		return err
 	}
@@ -148,15 +148,15 @@ func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.C
 	if a.Delivery != "" && !announced {
 		return nil
 	}
-	comments, err := w.comments.undecidedOn(ctx, site, a.Ref.Number)
+	comments, err := w.comments.undecidedOn(ctx, client, a.Ref.Number)
 	if err != nil {
 		return err
 	}
 	own := slices.IndexFunc(comments, func(c forges.Comment) bool { return c.Ref == a.Ref })
 	for _, c := range comments[:max(own, 0)] {
-		stops, err := mayStop(ctx, site, c)
+		stops, err := mayStop(ctx, client, c)
 		if err == nil && stops {
-			_, err = w.comments.readComment(ctx, site, c.Ref, "")
+			_, err = w.comments.readComment(ctx, client, c.Ref, "")
 		}
 		if err != nil {
 			return err
@@ -165,13 +165,13 @@ func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.C
 	return nil
 }
 
-func mayStop(ctx context.Context, site *repository.Client, c forges.Comment) (bool, error) {
-	return commands.MayStop(ctx, site, engine.CommandPosted{Repo: site.Repo, Comment: c.Ref, Author: c.Author, Text: c.Body})
+func mayStop(ctx context.Context, client *repository.Client, c forges.Comment) (bool, error) {
+	return commands.MayStop(ctx, client, engine.CommandPosted{Repo: client.Repo, Comment: c.Ref, Author: c.Author, Text: c.Body})
 }
 
 // undecidedOn returns the commands on a pull request that have no outcome, oldest first.
-func (r *commentReader) undecidedOn(ctx context.Context, site *repository.Client, number int) ([]forges.Comment, error) {
-	comments, err := listComments(ctx, site, number)
+func (r *commentReader) undecidedOn(ctx context.Context, client *repository.Client, number int) ([]forges.Comment, error) {
+	comments, err := listComments(ctx, client, number)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil, nil
 	}
@@ -179,7 +179,7 @@ func (r *commentReader) undecidedOn(ctx context.Context, site *repository.Client
 		return nil, err
 	}
 	slices.SortStableFunc(comments, func(a, b forges.Comment) int { return a.CreatedAt.Compare(b.CreatedAt) })
-	return r.undecided(ctx, site, comments)
+	return r.undecided(ctx, client, comments)
 }
 
 // mergeReader runs the commands and reviews that were posted before a merge but not yet read, so that its record includes
@@ -192,7 +192,7 @@ type mergeReader struct {
 // ReadPull implements recording.CommentReader.
 func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, projectName string, change engine.Change) error {
 	if !slices.Contains(m.read, change.Number) {
-		if err := m.comments.readBeforeMerge(ctx, in.Site, change); err != nil {
+		if err := m.comments.readBeforeMerge(ctx, in.Client, change); err != nil {
 			return err
 		}
 		m.read = append(m.read, change.Number)
@@ -202,15 +202,15 @@ func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recordin
 
 // readBeforeMerge runs the unread commands that were posted before a pull request's merge, and any later ones that could
 // stop an apply.
-func (r *commentReader) readBeforeMerge(ctx context.Context, site *repository.Client, change engine.Change) error {
-	comments, err := r.undecidedOn(ctx, site, change.Number)
+func (r *commentReader) readBeforeMerge(ctx context.Context, client *repository.Client, change engine.Change) error {
+	comments, err := r.undecidedOn(ctx, client, change.Number)
 	if err != nil {
 		return err
 	}
 	for _, c := range comments {
-		stops, err := mayStop(ctx, site, c)
+		stops, err := mayStop(ctx, client, c)
 		if err == nil && (stops || commands.PostedBeforeMerge(c, change)) {
-			err = r.readForRecord(ctx, site, c, stops)
+			err = r.readForRecord(ctx, client, c, stops)
 		}
 		if err != nil {
 			return err
@@ -221,8 +221,8 @@ func (r *commentReader) readBeforeMerge(ctx context.Context, site *repository.Cl
 
 // readForRecord runs a comment before a merge is recorded. If that fails, the comment gets its own job, and the record waits
 // only for a comment that could stop an apply.
-func (r *commentReader) readForRecord(ctx context.Context, site *repository.Client, c forges.Comment, stops bool) error {
-	result, readErr := r.readComment(ctx, site, c.Ref, "")
+func (r *commentReader) readForRecord(ctx context.Context, client *repository.Client, c forges.Comment, stops bool) error {
+	result, readErr := r.readComment(ctx, client, c.Ref, "")
 	switch {
 	case errors.Is(readErr, &river.JobSnoozeError{}):
 		return readErr
@@ -231,7 +231,7 @@ func (r *commentReader) readForRecord(ctx context.Context, site *repository.Clie
 	case readErr == nil:
 		return nil
 	}
-	if err := r.queue.QueueCommand(ctx, site.Repo, c.Ref, ""); err != nil || !stops {
+	if err := r.queue.QueueCommand(ctx, client.Repo, c.Ref, ""); err != nil || !stops {
 		return err
 	}
 	return readErr

@@ -88,11 +88,11 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 		return false, nil
 	}
 	a := argsOf(job)
-	site, err := g.Sites.Open(ctx, a.repoKey())
+	client, err := g.Sites.Open(ctx, a.repoKey())
 	if err != nil {
 		return false, err
 	}
-	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Project)
+	running, err := g.Facts.Running(ctx, client.Repo, a.Env, a.Project)
 	return slices.ContainsFunc(running, func(run hosting.Run) bool { return anyRunning(supervisedIn(run.Apply.Dir, "members", "groups")) }), err
 }
 
@@ -124,18 +124,18 @@ func (g *crashGuard) showAside(ctx context.Context, a commonArgs, aside gather.A
 	if a.Branch == "" && a.Subject != store.SubjectPull {
 		return nil // it has no commit to show a status on
 	}
-	site, err := g.Sites.Open(ctx, a.repoKey())
+	client, err := g.Sites.Open(ctx, a.repoKey())
 	if err != nil {
 		return err
 	}
 	if a.Branch != "" {
-		return g.Reconciler.BranchSetAside(ctx, site, cmp.Or(a.Commit, a.Tip), a.Branch, aside)
+		return g.Reconciler.BranchSetAside(ctx, client, cmp.Or(a.Commit, a.Tip), a.Branch, aside)
 	}
 	number, err := numberOf(a.Name)
 	if err != nil {
 		return err
 	}
-	return g.Reconciler.PullSetAside(ctx, site, number, aside)
+	return g.Reconciler.PullSetAside(ctx, client, number, aside)
 }
 
 // RetrySetAside implements hosting.Queue.

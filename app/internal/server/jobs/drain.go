@@ -160,7 +160,7 @@ type deliveryBatch struct {
 // sourceRepo is the repository that a delivery is from. ignored says why its deliveries are ignored, and err why they must
 // be retried.
 type sourceRepo struct {
-	site    *repository.Client
+	client  *repository.Client
 	self    int64
 	ignored string
 	err     error
@@ -223,17 +223,17 @@ func (g *deliveryBatch) handle(ctx context.Context, d store.Delivery) (string, s
 		return "", "", from.err
 	case from.ignored != "":
 		return from.ignored, store.DeliveryIgnored, nil
-	case d.Sender.ID == from.self && causedByChant(from.site, d, event):
+	case d.Sender.ID == from.self && causedByChant(from.client, d, event):
 		return "caused by chant", store.DeliveryIgnored, nil
 	}
-	from.err = g.announced(ctx, from.site, d, event)
+	from.err = g.announced(ctx, from.client, d, event)
 	if from.err != nil {
 		return "", "", from.err
 	}
 	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler, Reviews: g.jobs.Reconciler.Reader()}
-	outcome, err := receiver.Receive(ctx, from.site.Forge, event)
+	outcome, err := receiver.Receive(ctx, from.client.Forge, event)
 	if e, ok := event.(engine.ChecksChanged); ok && err == nil && e.Rerun.App != "" {
-		g.insert(rerunArgs{RepoKey: from.site.Repo.Key(), Commit: e.Commit, Rerun: e.Rerun, Delivery: d.GUID})
+		g.insert(rerunArgs{RepoKey: from.client.Repo.Key(), Commit: e.Commit, Rerun: e.Rerun, Delivery: d.GUID})
 		outcome = "plans again if the check is chant's, and " + outcome
 	}
 	from.err = err // the repository's next delivery would fail too
@@ -242,7 +242,7 @@ func (g *deliveryBatch) handle(ctx context.Context, d store.Delivery) (string, s
 
 // causedByChant reports whether a delivery from chant's account is about something that chant did. Acting on those would
 // make each reconciliation cause another. If a person shares the account, only statuses are certainly chant's.
-func causedByChant(site *repository.Client, d store.Delivery, event engine.Event) bool {
+func causedByChant(client *repository.Client, d store.Delivery, event engine.Event) bool {
 	switch event.(type) {
 	case engine.ChangeUpdated, engine.ChangeClosed: // chant's own pull requests are planned like any other
 		return false
@@ -250,7 +250,7 @@ func causedByChant(site *repository.Client, d store.Delivery, event engine.Event
 	if d.Event == "workflow_run" { // its sender only started the run
 		return false
 	}
-	return !site.SharedAccount || d.Event == "status"
+	return !client.SharedAccount || d.Event == "status"
 }
 
 // sourceOf opens a repository once for the whole batch.
@@ -260,14 +260,14 @@ func (g *deliveryBatch) sourceOf(ctx context.Context, repo engine.Repo) *sourceR
 	}
 	s := &sourceRepo{}
 	g.seen[repo] = s
-	s.site, s.err = g.open(ctx, repo)
+	s.client, s.err = g.open(ctx, repo)
 	if errors.Is(s.err, forges.ErrNotFound) { // or it was transferred
 		g.jobs.Sites.Moved(repo)
-		s.site, s.err = g.open(ctx, repo)
+		s.client, s.err = g.open(ctx, repo)
 	}
 	if s.err == nil {
 		// This stores the time from which the sweep looks for commands.
-		_, s.err = g.jobs.Facts.ServedSince(ctx, s.site.Repo)
+		_, s.err = g.jobs.Facts.ServedSince(ctx, s.client.Repo)
 	}
 	switch {
 	case errors.Is(s.err, store.ErrNotFound) || errors.Is(s.err, forges.ErrNotFound):
@@ -277,7 +277,7 @@ func (g *deliveryBatch) sourceOf(ctx context.Context, repo engine.Repo) *sourceR
 		s.ignored = matching.ErrArchived.Error()
 		s.err = nil
 	case s.err == nil:
-		s.self, s.err = g.jobs.SelfID(ctx, s.site.Repo)
+		s.self, s.err = g.jobs.SelfID(ctx, s.client.Repo)
 	}
 	return s
 }

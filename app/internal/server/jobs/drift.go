@@ -91,7 +91,7 @@ func (*driftWorker) Timeout(*river.Job[driftArgs]) time.Duration { return applyT
 
 // Work checks the due environments in turn, and deletes the checks of removed ones.
 func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error {
-	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	client, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
@@ -99,12 +99,12 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 	if err != nil {
 		return err
 	}
-	branches, err := w.Queue.branches(ctx, site.Repo, site.DefaultBranch)
+	branches, err := w.Queue.branches(ctx, client.Repo, client.DefaultBranch)
 	if err != nil {
 		return err
 	}
 	for _, branch := range branches {
-		bound, _, err := site.BoundNow(ctx, branch)
+		bound, _, err := client.BoundNow(ctx, branch)
 		switch {
 		case errors.Is(err, repository.ErrGone):
 			continue
@@ -129,7 +129,7 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 			switch {
 			case !due && !requested:
 			case isNamed || !w.Queue.ByEnv():
-				err = w.check(ctx, site, branch, at, requested)
+				err = w.check(ctx, client, branch, at, requested)
 			case job.Args.Env == "":
 				err = w.Queue.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Project: at.Project, IfDue: true})
 			}
@@ -147,9 +147,9 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 
 // check stores one environment's result and queues its correction. While an apply runs, it stores
 // nothing and returns drift.ErrOverlapped.
-func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace, requested bool) error {
-	last, _, lastErr := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Project)
-	running, err := w.Facts.RunningIDs(ctx, site.Repo.Key(), at.Env.Name, at.Project)
+func (w *driftWorker) check(ctx context.Context, client *repository.Client, branch string, at repository.StatusPlace, requested bool) error {
+	last, _, lastErr := w.Facts.NewestRun(ctx, client.Repo, at.Env.Name, at.Project)
+	running, err := w.Facts.RunningIDs(ctx, client.Repo.Key(), at.Env.Name, at.Project)
 	if err := errors.Join(lastErr, err); err != nil || len(running) > 0 {
 		return cmp.Or(err, drift.ErrOverlapped)
 	}
@@ -157,7 +157,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	defer os.RemoveAll(dir)
 	result, err := parallel.Catch(func() (*drift.Result, error) {
 		result, err := drift.Check(runctl.With(ctx, w.options()), w.Stage, drift.Input{
-			Site: site, Branch: branch, Env: at.Env.Name, Project: at.Project, Dir: dir,
+			Client: client, Branch: branch, Env: at.Env.Name, Project: at.Project, Dir: dir,
 		})
 		return &result, err
 	})
@@ -184,7 +184,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		changes = driftChanges(*result)
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Project, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
-	notifyDrift, err := w.announcer.notifyDrift(ctx, site.Repo, d, changes)
+	notifyDrift, err := w.announcer.notifyDrift(ctx, client.Repo, d, changes)
 	if err != nil {
 		return err
 	}
@@ -192,10 +192,10 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		if err := notifyDrift(tx); err != nil {
 			return err
 		}
-		if err := w.Facts.SaveDrift(ctx, tx, site.Repo.Key(), d); err != nil || !correctable || !needsCorrection(d, last.Apply) {
+		if err := w.Facts.SaveDrift(ctx, tx, client.Repo.Key(), d); err != nil || !correctable || !needsCorrection(d, last.Apply) {
 			return err
 		}
-		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: site.Repo.Key(), Branch: branch, Env: d.Env, Project: d.Project, Commit: d.Commit, Drift: true}, nil)
+		_, err := w.client.InsertTx(ctx, tx, ApplyArgs{RepoKey: client.Repo.Key(), Branch: branch, Env: d.Env, Project: d.Project, Commit: d.Commit, Drift: true}, nil)
 		return err
 	})
 }
@@ -248,7 +248,7 @@ func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a 
 	if err != nil || !t.Done || t.Commit != last.Apply.Report.Head {
 		return nil, err
 	}
-	if due, err := w.Reconciler.Reader().CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
+	if due, err := w.Reconciler.Reader().CorrectionDue(ctx, in.Client, last); err != nil || !due && !a.asked() {
 		return nil, err
 	}
 	return last.Apply.Correction.Components, nil

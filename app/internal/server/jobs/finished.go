@@ -36,7 +36,7 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 			}
 			continue
 		}
-		if due, err := (recording.RecordInput{Site: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {
+		if due, err := (recording.RecordInput{Client: s.site, Branch: branch, Tip: tip}).Unrecorded(ctx, b, at.Env); err != nil || len(due) > 0 {
 			return false
 		}
 	}

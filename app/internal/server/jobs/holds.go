@@ -24,21 +24,21 @@ const inboxPage = 100
 
 // stopInInbox reports whether an unprocessed webhook may announce a revocation, freeze or cancel. Read the unread items
 // after calling it, because processing moves such a webhook there.
-func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, error) {
+func (j *Jobs) stopInInbox(ctx context.Context, client *repository.Client) (bool, error) {
 	pending, pendingErr := j.Deliveries.Pending(ctx, inboxPage)
-	waiting, err := j.Deliveries.Waiting(ctx, site.Repo, inboxPage)
+	waiting, err := j.Deliveries.Waiting(ctx, client.Repo, inboxPage)
 	if err := errors.Join(pendingErr, err); err != nil || len(pending) == inboxPage || len(waiting) == inboxPage {
 		return true, err
 	}
 	for _, d := range slices.Concat(pending, waiting) {
-		if d.Repo.Key() != site.Repo.Key() {
+		if d.Repo.Key() != client.Repo.Key() {
 			continue
 		}
 		event, err := j.Decode(d)
 		if err != nil { // the inbox marks it as failed
 			continue
 		}
-		if stops, err := commands.MayStop(ctx, site, event); err != nil || stops {
+		if stops, err := commands.MayStop(ctx, client, event); err != nil || stops {
 			return true, err
 		}
 	}
@@ -48,9 +48,9 @@ func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, 
 // checkUnread reports whether an apply may start. While an announced comment that could stop it is unread, it snoozes the
 // job, and it completes the job if the comment stays unreadable. A job with an interrupted run continues, to store its
 // results; the comment then stops its next step.
-func (w *applyWorker) checkUnread(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
+func (w *applyWorker) checkUnread(ctx context.Context, client *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
 	a := job.Args
-	inInbox, inboxErr := w.stopInInbox(ctx, site)
+	inInbox, inboxErr := w.stopInInbox(ctx, client)
 	held, wait, err := w.heldNow(ctx, a)
 	switch err = errors.Join(inboxErr, err); {
 	case err != nil:
@@ -70,26 +70,26 @@ func (w *applyWorker) checkUnread(ctx context.Context, site *repository.Client, 
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}
-	return false, w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
+	return false, w.Queue.Raise(ctx, client.Repo, hosting.BranchOf(a.Branch))
 }
 
 // heldNow reports whether an unread item holds the apply back. It uses a client of its own, so that the apply does not start
 // from what was cached here.
 func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool, _ error) {
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return false, false, err
 	}
-	items, wait, err := w.Reconciler.Reader().UnreadHold(ctx, site, a.Branch, a.Env, a.Project)
+	items, wait, err := w.Reconciler.Reader().UnreadHold(ctx, client, a.Branch, a.Env, a.Project)
 	return len(items) > 0, wait, err
 }
 
 // holdSteps returns the check with which each step first waits for the announced comments that could stop it.
-func (w *applyWorker) holdSteps(site *repository.Client, job *river.Job[ApplyArgs], c *control) runctl.Held {
+func (w *applyWorker) holdSteps(client *repository.Client, job *river.Job[ApplyArgs], c *control) runctl.Held {
 	return func(ctx context.Context, pulls []int) (string, error) {
 		for {
-			inInbox, inboxErr := w.stopInInbox(ctx, site)
-			items, err := w.Reconciler.Unread(ctx, site.Repo)
+			inInbox, inboxErr := w.stopInInbox(ctx, client)
+			items, err := w.Reconciler.Unread(ctx, client.Repo)
 			// A cancel is stored before its hold ends, so it is read after the hold.
 			if err := errors.Join(inboxErr, err, c.poll(ctx, w.DB, job.JobRow)); err != nil {
 				return "", err
@@ -114,9 +114,9 @@ func (w *applyWorker) holdSteps(site *repository.Client, job *river.Job[ApplyArg
 }
 
 // awaitUnread snoozes a record job while a comment or review that gives or ends an approval may be about to be read.
-func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client) error {
-	inInbox, inboxErr := w.stopInInbox(ctx, site)
-	items, err := w.Reconciler.Unread(ctx, site.Repo)
+func (w *recordWorker) awaitUnread(ctx context.Context, client *repository.Client) error {
+	inInbox, inboxErr := w.stopInInbox(ctx, client)
+	items, err := w.Reconciler.Unread(ctx, client.Repo)
 	if err := errors.Join(inboxErr, err); err != nil {
 		return retryLater(err)
 	}
@@ -134,9 +134,9 @@ func (w *recordWorker) controls() runctl.Options {
 }
 
 // holdMerges returns the check for an unread revocation or dismissal on a merge's pull request.
-func (w *recordWorker) holdMerges(site *repository.Client) runctl.Held {
+func (w *recordWorker) holdMerges(client *repository.Client) runctl.Held {
 	return func(ctx context.Context, pulls []int) (string, error) {
-		items, err := w.Reconciler.Unread(ctx, site.Repo)
+		items, err := w.Reconciler.Unread(ctx, client.Repo)
 		if held := items.Objections(pulls...); len(held) > 0 {
 			return gather.HeldBy(held[0]), err
 		}
@@ -145,7 +145,7 @@ func (w *recordWorker) holdMerges(site *repository.Client) runctl.Held {
 }
 
 // finishHeld completes a record job that has stopped at a merge with an unread revocation. Reading that queues the next job.
-func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
+func (w *recordWorker) finishHeld(ctx context.Context, client *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
 	err := finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if len(records) == 0 { // reconciling the branch would queue this job again at once
 			return nil
@@ -156,8 +156,8 @@ func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, 
 		return err
 	}
 	// The hold may have ended while this job ran, and the next job was then dropped as a duplicate.
-	if items, err := w.Reconciler.Unread(ctx, site.Repo); err != nil || len(items.Objections(pull)) > 0 {
+	if items, err := w.Reconciler.Unread(ctx, client.Repo); err != nil || len(items.Objections(pull)) > 0 {
 		return err
 	}
-	return w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(job.Args.Branch))
+	return w.Queue.Raise(ctx, client.Repo, hosting.BranchOf(job.Args.Branch))
 }

@@ -49,17 +49,17 @@ func (u *UnreadItems) askAgain(due time.Time) error {
 
 // announced stores the comments and reviews that a webhook announces as unread, and queues a job to look for those without
 // an ID.
-func (g *deliveryBatch) announced(ctx context.Context, site *repository.Client, d store.Delivery, event engine.Event) error {
-	items, err := g.jobs.Reconciler.Commands().Announced(ctx, site, event)
+func (g *deliveryBatch) announced(ctx context.Context, client *repository.Client, d store.Delivery, event engine.Event) error {
+	items, err := g.jobs.Reconciler.Commands().Announced(ctx, client, event)
 	for _, item := range items {
 		item.Received = d.ReceivedAt
 		item.Due = g.jobs.Stage.Now().Add(g.jobs.Unread.readLag())
 		g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error {
-			_, err := g.jobs.Unread.editUnreadTx(ctx, tx, site.Repo, func(l unread.List) unread.List { return l.With(item) })
+			_, err := g.jobs.Unread.editUnreadTx(ctx, tx, client.Repo, func(l unread.List) unread.List { return l.With(item) })
 			return err
 		})
 		if !item.Named() {
-			g.insert(reviewsArgs{RepoKey: site.Repo.Key(), Number: item.Ref.Number, Delivery: d.GUID})
+			g.insert(reviewsArgs{RepoKey: client.Repo.Key(), Number: item.Ref.Number, Delivery: d.GUID})
 		}
 	}
 	return err
@@ -104,50 +104,50 @@ func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit fun
 // the cancelled applies still wait.
 func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
 	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
-		site, err := u.sites.Open(ctx, repo.Key())
+		client, err := u.sites.Open(ctx, repo.Key())
 		if err != nil {
 			u.log.WarnContext(ctx, "the comment about a hold is not resolved", "error", err)
 			return
 		}
-		commands.ResolveUnread(ctx, u.loop.Commands(), site, item)
+		commands.ResolveUnread(ctx, u.loop.Commands(), client, item)
 	}
 }
 
 // missing handles a comment that the forge does not return. It is not marked as handled, because the forge may only be slow.
-func (u *UnreadItems) missing(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) error {
-	items, err := u.loop.Unread(ctx, site.Repo)
+func (u *UnreadItems) missing(ctx context.Context, client *repository.Client, ref engine.CommentRef, delivery string) error {
+	items, err := u.loop.Unread(ctx, client.Repo)
 	if err != nil {
 		return err
 	}
 	now := u.now()
 	item, known := items.Find(unread.Item{Kind: unread.Comment, Ref: ref, Received: now, Due: now.Add(u.readLag())})
 	if !known {
-		err = u.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+		err = u.EditUnread(ctx, client.Repo, func(l unread.List) unread.List {
 			stored, _ := l.Find(item) // its webhook may have come meanwhile
 			return l.With(stored)
 		})
 	}
 	if err != nil || item.Overdue(now) {
-		return errors.Join(err, u.unreadable(ctx, site, item, delivery))
+		return errors.Join(err, u.unreadable(ctx, client, item, delivery))
 	}
 	return u.askAgain(item.Due)
 }
 
 // unreadable tells users of an overdue item that holds applies back. Calling it again changes nothing.
-func (u *UnreadItems) unreadable(ctx context.Context, site *repository.Client, item unread.Item, delivery string) error {
+func (u *UnreadItems) unreadable(ctx context.Context, client *repository.Client, item unread.Item, delivery string) error {
 	if len(item.Stops) == 0 {
 		return nil
 	}
-	if err := u.loop.Commands().ReportUnread(ctx, site, item); err != nil {
+	if err := u.loop.Commands().ReportUnread(ctx, client, item); err != nil {
 		return err
 	}
-	err := u.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+	err := u.EditUnread(ctx, client.Repo, func(l unread.List) unread.List {
 		return l.Released(item, func(s unread.Stop) bool { return s.Verb == unread.Cancel })
 	})
 	if err != nil || delivery == "" { // a sweep reconciles what waits anyway
 		return err
 	}
-	return u.queue.wakeAll(ctx, site.Repo.Key())
+	return u.queue.wakeAll(ctx, client.Repo.Key())
 }
 
 // reviewsArgs waits until the forge lists what webhooks have said about a pull request's reviews.
@@ -171,23 +171,23 @@ func (*reviewsWorker) Timeout(*river.Job[reviewsArgs]) time.Duration { return sh
 
 // Work looks for each item of the pull request that has no job of its own.
 func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) error {
-	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	client, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	items, err := w.Reconciler.Unread(ctx, site.Repo)
+	items, err := w.Reconciler.Unread(ctx, client.Repo)
 	if err != nil {
 		return err
 	}
 	var again error
 	for _, item := range items.Where(func(i unread.Item) bool { return !i.Named() && i.Ref.Number == job.Args.Number }) {
-		switch ref, found, findErr := commands.FindAnnounced(ctx, site, item); {
+		switch ref, found, findErr := commands.FindAnnounced(ctx, client, item); {
 		case findErr != nil && !errors.Is(findErr, forges.ErrNotFound):
 			err = findErr
 		case found:
-			err = w.listed(ctx, site.Repo, item, ref, job.Args.Delivery)
+			err = w.listed(ctx, client.Repo, item, ref, job.Args.Delivery)
 		case item.Overdue(w.Stage.Now()):
-			err = w.Unread.unreadable(ctx, site, item, job.Args.Delivery)
+			err = w.Unread.unreadable(ctx, client, item, job.Args.Delivery)
 		default:
 			again = w.Unread.askAgain(item.Due)
 		}
@@ -245,13 +245,13 @@ func (s *repoSweep) visitUnread(ctx context.Context) error {
 }
 
 // awaitPull snoozes the first reconciliation of a pull request that the forge does not return yet.
-func (u *UnreadItems) awaitPull(ctx context.Context, site *repository.Client, number int, since time.Time) error {
+func (u *UnreadItems) awaitPull(ctx context.Context, client *repository.Client, number int, since time.Time) error {
 	due := since.Add(u.readLag())
 	if !u.now().Before(due) {
 		return nil
 	}
-	change, err := site.Forge.Change(ctx, site.Repo, number)
-	justAppeared := err == nil && change.State == engine.Open && change.BaseBranch == site.DefaultBranch
+	change, err := client.Forge.Change(ctx, client.Repo, number)
+	justAppeared := err == nil && change.State == engine.Open && change.BaseBranch == client.DefaultBranch
 	if errors.Is(err, forges.ErrNotFound) || justAppeared {
 		return u.askAgain(due)
 	}

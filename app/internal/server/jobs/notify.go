@@ -112,14 +112,14 @@ func (n *announcer) notifyDrift(ctx context.Context, repo engine.Repo, d storage
 
 // notifyApply returns a write that queues the events of an apply. A root that is stuck for the same reason
 // as before has none, unless a person asked to retry it.
-func (n *announcer) notifyApply(ctx context.Context, site *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
+func (n *announcer) notifyApply(ctx context.Context, client *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
 	if a.Report.Status == report.Planned || n.sender.SlackURL+n.sender.WebhookURL == "" {
 		return func(*sql.Tx, int64) error { return nil }, nil
 	}
-	if announced, err := n.loop.WasAnnounced(ctx, site, a); err != nil || announced {
+	if announced, err := n.loop.WasAnnounced(ctx, client, a); err != nil || announced {
 		return func(*sql.Tx, int64) error { return nil }, err
 	}
-	told, err := notifiedFact(a).Load(ctx, n.facts, site.Repo)
+	told, err := notifiedFact(a).Load(ctx, n.facts, client.Repo)
 	if err != nil {
 		return nil, err
 	}
@@ -135,16 +135,16 @@ func (n *announcer) notifyApply(ctx context.Context, site *repository.Client, a 
 		maps.DeleteFunc(told, func(root string, _ mergestatus.Call) bool { return reasons[root].Cause != "" })
 		maps.Copy(reasons, told)
 	}
-	return n.notifyRun(ctx, site.Repo, a, events, reasons)
+	return n.notifyRun(ctx, client.Repo, a, events, reasons)
 }
 
 // notifyFailures queues an event for the roots that have failed in an apply which continues with others.
-func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client, a *applying.Apply, runID int64) error {
+func (n *announcer) notifyFailures(ctx context.Context, client *repository.Client, a *applying.Apply, runID int64) error {
 	if len(n.sender.Channels(notify.Failed)) == 0 {
 		return nil
 	}
-	stops, stopsErr := applying.UnrecordedStops(ctx, site, a)
-	told, err := notifiedFact(a).Load(ctx, n.facts, site.Repo)
+	stops, stopsErr := applying.UnrecordedStops(ctx, client, a)
+	told, err := notifiedFact(a).Load(ctx, n.facts, client.Repo)
 	reasons := mergestatus.Calls{}
 	maps.Copy(reasons, told)
 	for root, stop := range stops {
@@ -158,7 +158,7 @@ func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client,
 	}
 	events := slices.DeleteFunc(applyEvents(a, failed, nil, applying.RangeOf(a).Pulls), func(e notify.Event) bool { return e.Type != notify.Failed })
 	events[0].ID = eventID(a.Token, notify.Failed+" "+failed[0]) // the run may have more such events
-	write, err := n.notifyRun(ctx, site.Repo, a, events, reasons)
+	write, err := n.notifyRun(ctx, client.Repo, a, events, reasons)
 	if err != nil {
 		return err
 	}

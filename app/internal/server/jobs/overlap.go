@@ -142,8 +142,8 @@ func runOf(job *rivertype.JobRow) (id int64) {
 var errOtherApply = errors.New("another apply is running")
 
 // overlap returns the running applies, if a job may start beside them.
-func (w *applyWorker) overlap(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot) (applying.Overlap, error) {
-	running, err := w.Facts.Running(ctx, site.Repo, a.Env, a.Project)
+func (w *applyWorker) overlap(ctx context.Context, client *repository.Client, a ApplyArgs, s *applySlot) (applying.Overlap, error) {
+	running, err := w.Facts.Running(ctx, client.Repo, a.Env, a.Project)
 	o := applying.Overlap{Lease: &s.env.lease, Running: hosting.Applies(running)}
 	if err != nil || len(running) == 0 {
 		return o, err
@@ -161,19 +161,19 @@ func (w *applyWorker) overlap(ctx context.Context, site *repository.Client, a Ap
 // apply that runs beside them.
 func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applying.Overlap, newest hosting.Run) (applying.ApplyInput, error) {
 	for _, a := range o.Running {
-		if err := applying.HandOver(ctx, in.Site, a, w.Stage.Now()); errors.Is(err, applying.ErrNotUnderWay) {
+		if err := applying.HandOver(ctx, in.Client, a, w.Stage.Now()); errors.Is(err, applying.ErrNotUnderWay) {
 			return in, errOtherApply
 		} else if err != nil {
 			return in, err
 		}
 	}
-	awaited, err := w.Reconciler.Awaited(ctx, in.Site.Repo, newest.Apply)
+	awaited, err := w.Reconciler.Awaited(ctx, in.Client.Repo, newest.Apply)
 	o.Ended = hosting.Applies(awaited)
 	return applying.Beside(in, o), err
 }
 
-func (w *applyWorker) journal(j *storage.Journal, s *applySlot, site *repository.Client) *slotJournal {
-	return &slotJournal{Journal: j, worker: w, slot: s, site: site}
+func (w *applyWorker) journal(j *storage.Journal, s *applySlot, client *repository.Client) *slotJournal {
+	return &slotJournal{Journal: j, worker: w, slot: s, client: client}
 }
 
 // slotJournal stores the progress of one job's run.
@@ -182,7 +182,7 @@ type slotJournal struct {
 
 	worker   *applyWorker
 	slot     *applySlot
-	site     *repository.Client
+	client   *repository.Client
 	reserved int
 	passed   []int
 }
@@ -209,7 +209,7 @@ func (j *slotJournal) Save(ctx context.Context, a *applying.Apply) error {
 	if j.reserved == before || j.reserved == 0 { // the end of the apply wakes the branch anyway
 		return nil
 	}
-	return j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch)
+	return j.worker.Reconciler.Wake(ctx, j.client.Repo, a.Branch)
 }
 
 // reportPassed has a pull request's note updated as soon as its own roots have ended, while the apply continues with others.
@@ -220,7 +220,7 @@ func (j *slotJournal) reportPassed(ctx context.Context, a *applying.Apply) {
 		return
 	}
 	j.passed = append(j.passed, passed...)
-	err := errors.Join(j.worker.announcer.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch))
+	err := errors.Join(j.worker.announcer.notifyFailures(ctx, j.client, a, j.ID()), j.worker.Reconciler.Wake(ctx, j.client.Repo, a.Branch))
 	if err != nil && ctx.Err() == nil {
 		j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", passed[0], err))
 	}

@@ -75,14 +75,14 @@ func (w *partWorker) plan(ctx context.Context, a partArgs) ([]byte, error) {
 	if runctl.Cancelled(ctx) != nil {
 		return nil, nil
 	}
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return nil, err
 	}
-	control.subject = steplog.OfPlan(site.Repo, a.Number, a.Head)
+	control.subject = steplog.OfPlan(client.Repo, a.Number, a.Head)
 	c := w.checkouts.take(a.checkoutKey())
 	if c == nil {
-		if c, err = w.checkOut(ctx, site, a); err != nil {
+		if c, err = w.checkOut(ctx, client, a); err != nil {
 			return nil, err
 		}
 	}
@@ -99,12 +99,12 @@ func (a partArgs) checkoutKey() string {
 	return fmt.Sprintf("%d %q %q %s", a.Plan, a.Env, a.Project, a.Basis)
 }
 
-func (w *partWorker) checkOut(ctx context.Context, site *repository.Client, a partArgs) (*checkout, error) {
-	if err := errors.Join(site.FetchTip(ctx, a.BaseBranch, a.BaseTip), site.FetchHead(ctx, a.Number, a.Head)); err != nil {
+func (w *partWorker) checkOut(ctx context.Context, client *repository.Client, a partArgs) (*checkout, error) {
+	if err := errors.Join(client.FetchTip(ctx, a.BaseBranch, a.BaseTip), client.FetchHead(ctx, a.Number, a.Head)); err != nil {
 		return nil, err
 	}
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
-	in := planning.PullInput{Site: site, Head: a.Head, BaseBranch: a.BaseBranch, Number: a.Number, Dir: dir, ServerOnly: true}
+	in := planning.PullInput{Client: client, Head: a.Head, BaseBranch: a.BaseBranch, Number: a.Number, Dir: dir, ServerOnly: true}
 	planner, err := planning.OpenParts(ctx, w.Stage, in, a.Part)
 	if err != nil {
 		_ = os.RemoveAll(dir) // what is left goes at the next start

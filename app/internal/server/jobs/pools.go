@@ -140,12 +140,12 @@ func (q *Queue) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch
 
 // divide replaces a plan job for all environments with one job for each. The next reconciliation queues those that are
 // missing.
-func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs]) error {
+func (w *planWorker) divide(ctx context.Context, client *repository.Client, job *river.Job[PlanArgs]) error {
 	a := job.Args
 	var again []string
 	var err error
 	if a.Again {
-		again, err = w.begunEnvs(ctx, site.Repo, a)
+		again, err = w.begunEnvs(ctx, client.Repo, a)
 	}
 	if err != nil {
 		return err
@@ -179,6 +179,6 @@ func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanA
 
 // divide replaces a record job for all environments. The next reconciliation queues one for each environment that
 // needs it.
-func (w *recordWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs]) error {
-	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.Queue.wakeTx(ctx, tx, site.Repo.Key(), job.Args.Branch) })
+func (w *recordWorker) divide(ctx context.Context, client *repository.Client, job *river.Job[RecordArgs]) error {
+	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.Queue.wakeTx(ctx, tx, client.Repo.Key(), job.Args.Branch) })
 }

@@ -30,7 +30,7 @@ func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a Appl
 			return err
 		}
 		ended := context.WithoutCancel(ctx) // the server may be stopping
-		if err := errors.Join(w.announceRepair(ended, in.Site, in.Project, *result), w.clearRepaired(ended, a, result.Apply)); err != nil {
+		if err := errors.Join(w.announceRepair(ended, in.Client, in.Project, *result), w.clearRepaired(ended, a, result.Apply)); err != nil {
 			w.Stage.Fault(ctx, fmt.Errorf("announcing repair %d: %w", result.Number, err))
 		}
 	}

@@ -32,9 +32,9 @@ func (*rerunWorker) Timeout(*river.Job[rerunArgs]) time.Duration { return shortJ
 // Work queues the plan, if the sender may ask for it.
 func (w *rerunWorker) Work(ctx context.Context, job *river.Job[rerunArgs]) error {
 	a := job.Args
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	return retryLater(commands.Rerun(ctx, w.Reconciler.Commands(), site, a.Commit, a.Rerun, a.Delivery))
+	return retryLater(commands.Rerun(ctx, w.Reconciler.Commands(), client, a.Commit, a.Rerun, a.Delivery))
 }

@@ -60,18 +60,18 @@ func retryAndReport(job *rivertype.JobRow, err error, tell func(reference string
 }
 
 // reportOnCommit is retryAndReport for a stage. It shows the failure in a commit's status, unless sha is "".
-func (j *Jobs) reportOnCommit(ctx context.Context, site *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
+func (j *Jobs) reportOnCommit(ctx context.Context, client *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
 	own := j.Reconciler.In(argsOf(job).Env)
 	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, j.Reconciler.PushRejected(ctx, site, sha, branch, stage, rejected))
+		return errors.Join(err, j.Reconciler.PushRejected(ctx, client, sha, branch, stage, rejected))
 	}
 	return retryAndReport(job, err, func(reference string) error {
 		if sha == "" {
 			return nil
 		}
 		if errors.Is(err, planning.ErrApplyCredentials) {
-			return own.CredentialsFailed(ctx, site, sha, branch, reference)
+			return own.CredentialsFailed(ctx, client, sha, branch, reference)
 		}
-		return own.StageFailed(ctx, site, sha, branch, stage, reference)
+		return own.StageFailed(ctx, client, sha, branch, stage, reference)
 	})
 }

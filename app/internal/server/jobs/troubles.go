@@ -126,15 +126,15 @@ func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) 
 }
 
 // showFailure shows operators and a pull request that its reconciliation keeps failing.
-func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *rivertype.JobRow, s store.SubjectState, cause error) {
+func (j *Jobs) showFailure(ctx context.Context, client *repository.Client, job *rivertype.JobRow, s store.SubjectState, cause error) {
 	t := troubleOf(job, cause, j.Stage.Now())
 	number, err := numberOf(s.Name)
 	if t.Kind == "" || s.Kind != store.SubjectPull || err != nil {
 		return
 	}
-	err = reconciling.StorePullTrouble(ctx, j.Reconciler, site, number, t)
+	err = reconciling.StorePullTrouble(ctx, j.Reconciler, client, number, t)
 	if _, limited := errors.AsType[*forges.RateLimited](cause); !limited {
-		err = errors.Join(err, reconciling.PullFailed(ctx, j.Reconciler, site, number, t))
+		err = errors.Join(err, reconciling.PullFailed(ctx, j.Reconciler, client, number, t))
 	}
 	if err != nil {
 		j.Log.WarnContext(ctx, "cannot show the failure on the pull request", "error", err)

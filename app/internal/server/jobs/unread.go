@@ -25,11 +25,11 @@ func (*unreadWorker) Timeout(*river.Job[UnreadArgs]) time.Duration { return shor
 
 // Work queues every comment on the pull request that has no outcome.
 func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) error {
-	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	client, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	return retryLater(w.comments.unreadOnPull(ctx, site, job.Args.Number, job.Args.Delivery))
+	return retryLater(w.comments.unreadOnPull(ctx, client, job.Args.Number, job.Args.Delivery))
 }
 
 // QueueUnread implements reconciling.CommandQueue.
@@ -38,40 +38,40 @@ func (g *deliveryBatch) QueueUnread(_ context.Context, repo engine.Repo, number 
 	return nil
 }
 
-func listComments(ctx context.Context, site *repository.Client, number int) ([]forges.Comment, error) {
-	if cheap, ok := site.Forge.(forges.CommentLister); ok {
-		return cheap.ListComments(ctx, site.Repo, number)
+func listComments(ctx context.Context, client *repository.Client, number int) ([]forges.Comment, error) {
+	if cheap, ok := client.Forge.(forges.CommentLister); ok {
+		return cheap.ListComments(ctx, client.Repo, number)
 	}
-	return site.Forge.RecentComments(ctx, site.Repo, number)
+	return client.Forge.RecentComments(ctx, client.Repo, number)
 }
 
-func (r *commentReader) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
-	comments, err := listComments(ctx, site, number)
+func (r *commentReader) unreadOnPull(ctx context.Context, client *repository.Client, number int, delivery string) error {
+	comments, err := listComments(ctx, client, number)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.unread(ctx, site, comments, delivery), reconciling.RestoreNotes(ctx, r.loop, site, number, comments))
+	return errors.Join(r.unread(ctx, client, comments, delivery), reconciling.RestoreNotes(ctx, r.loop, client, number, comments))
 }
 
 // unreadOnCommits reads the comments on the commits of the newest runs, where gates are approved too.
-func (r *commentReader) unreadOnCommits(ctx context.Context, site *repository.Client) error {
-	list := site.Forge.CommitComments
-	if cheap, ok := site.Forge.(forges.CommentLister); ok {
+func (r *commentReader) unreadOnCommits(ctx context.Context, client *repository.Client) error {
+	list := client.Forge.CommitComments
+	if cheap, ok := client.Forge.(forges.CommentLister); ok {
 		list = cheap.ListCommitComments
 	}
-	commits, err := r.facts.NewestCommits(ctx, site.Repo)
+	commits, err := r.facts.NewestCommits(ctx, client.Repo)
 	if err != nil {
 		return err
 	}
 	for _, sha := range commits {
-		comments, err := list(ctx, site.Repo, sha)
+		comments, err := list(ctx, client.Repo, sha)
 		if err != nil {
 			return err
 		}
-		if err := r.unread(ctx, site, comments, ""); err != nil {
+		if err := r.unread(ctx, client, comments, ""); err != nil {
 			return err
 		}
 	}
@@ -90,13 +90,13 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 
 // unread queues the comments whose commands have not run. delivery is the ID of the webhook that caused the search, or ""
 // for a sweep.
-func (r *commentReader) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
-	comments, err := r.undecided(ctx, site, comments)
+func (r *commentReader) unread(ctx context.Context, client *repository.Client, comments []forges.Comment, delivery string) error {
+	comments, err := r.undecided(ctx, client, comments)
 	if err != nil {
 		return err
 	}
 	for _, c := range comments {
-		if err := r.queue.QueueCommand(ctx, site.Repo, c.Ref, delivery); err != nil {
+		if err := r.queue.QueueCommand(ctx, client.Repo, c.Ref, delivery); err != nil {
 			return err
 		}
 	}
@@ -105,13 +105,13 @@ func (r *commentReader) unread(ctx context.Context, site *repository.Client, com
 
 // undecided returns the comments that may be commands and have not run. It skips those from before the server began to serve
 // the repository.
-func (r *commentReader) undecided(ctx context.Context, site *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
-	since, sinceErr := r.facts.ServedSince(ctx, site.Repo)
+func (r *commentReader) undecided(ctx context.Context, client *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
+	since, sinceErr := r.facts.ServedSince(ctx, client.Repo)
 	horizon, err := r.outcomes.Horizon(ctx)
 	if err := errors.Join(sinceErr, err); err != nil {
 		return nil, err
 	}
-	self, err := site.Forge.Self(ctx)
+	self, err := client.Forge.Self(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (r *commentReader) undecided(ctx context.Context, site *repository.Client, 
 		if c.CreatedAt.Before(since) || c.CreatedAt.Before(horizon) || !mayBeCommand(c, self) {
 			continue
 		}
-		decided, err := r.hasOutcome(ctx, site.Repo.Key(), c.Ref)
+		decided, err := r.hasOutcome(ctx, client.Repo.Key(), c.Ref)
 		if err != nil {
 			return nil, err
 		}

@@ -59,16 +59,16 @@ func (w *reconcileWorker) Work(ctx context.Context, job *river.Job[ReconcileArgs
 	if err != nil {
 		return err
 	}
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	if age := time.Since(job.CreatedAt); age < lockWait && isUntrackedBranch(site, state) {
+	if age := time.Since(job.CreatedAt); age < lockWait && isUntrackedBranch(client, state) {
 		return river.JobSnooze(lockWait - age)
 	}
-	open, err := w.reconcile(ctx, site, state, job.CreatedAt)
+	open, err := w.reconcile(ctx, client, state, job.CreatedAt)
 	if err != nil {
-		w.showFailure(ctx, site, job.JobRow, state, err)
+		w.showFailure(ctx, client, job.JobRow, state, err)
 		return retryLater(err)
 	}
 	return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
@@ -85,25 +85,25 @@ func (w *reconcileWorker) Work(ctx context.Context, job *river.Job[ReconcileArgs
 
 // isUntrackedBranch reports whether a subject is a branch that no environment is known to deploy. That is usually the head
 // of a pull request, whose own reconciliation fetches the same commits and should go first.
-func isUntrackedBranch(site *repository.Client, state store.SubjectState) bool {
-	return state.Kind == store.SubjectBranch && state.Name != site.DefaultBranch && (state.Settled == 0 || !state.Open)
+func isUntrackedBranch(client *repository.Client, state store.SubjectState) bool {
+	return state.Kind == store.SubjectBranch && state.Name != client.DefaultBranch && (state.Settled == 0 || !state.Open)
 }
 
-func (w *reconcileWorker) reconcile(ctx context.Context, site *repository.Client, s store.SubjectState, since time.Time) (open bool, err error) {
+func (w *reconcileWorker) reconcile(ctx context.Context, client *repository.Client, s store.SubjectState, since time.Time) (open bool, err error) {
 	switch s.Kind {
 	case store.SubjectBranch:
-		return w.Reconciler.Branch(ctx, site, s.Name)
+		return w.Reconciler.Branch(ctx, client, s.Name)
 	case store.SubjectQueue:
-		return false, w.Reconciler.MergeQueue(ctx, site, s.Name)
+		return false, w.Reconciler.MergeQueue(ctx, client, s.Name)
 	case store.SubjectPull:
 	}
 	number, err := numberOf(s.Name)
 	if err != nil {
 		return false, err
 	}
-	open, err = w.Reconciler.Pull(ctx, site, number, s.Generation)
+	open, err = w.Reconciler.Pull(ctx, client, number, s.Generation)
 	if err == nil && !open && s.Settled == 0 {
-		err = w.Unread.awaitPull(ctx, site, number, since)
+		err = w.Unread.awaitPull(ctx, client, number, since)
 	}
 	return open, err
 }
@@ -121,22 +121,22 @@ func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
 
 // Work plans a head, unless the pull request has a newer one. It stores the plans and has the pull request reconciled.
 func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
-	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
+	client, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
 	if w.Queue.ByEnv() && job.Args.Env == "" {
-		return w.divide(ctx, site, job)
+		return w.divide(ctx, client, job)
 	}
 	parts := &partJobs{Jobs: w.Jobs, plan: job}
-	if err := w.plan(ctx, site, job, parts.workers()); err != nil {
+	if err := w.plan(ctx, client, job, parts.workers()); err != nil {
 		return err // the next attempt uses the parts
 	}
 	parts.end(ctx)
 	return nil
 }
 
-func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs], workers planning.Workers) error {
+func (w *planWorker) plan(ctx context.Context, client *repository.Client, job *river.Job[PlanArgs], workers planning.Workers) error {
 	a := job.Args
 	if !w.Queue.ByEnv() { // it may be from before the operator removed the pools
 		a.Env = ""
@@ -146,19 +146,19 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 		return err
 	}
 	defer control.stop()
-	control.subject = steplog.OfPlan(site.Repo, a.Number, a.Head)
+	control.subject = steplog.OfPlan(client.Repo, a.Number, a.Head)
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
 	request := hosting.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
 		if aside, is := ctx.Value(asideKey{}).(gather.Aside); is {
-			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, request, aside)
+			return w.Reconciler.In(a.Env).PlanSetAside(ctx, client, request, aside)
 		}
 		if job.Queue == queueCancelled {
-			return w.Reconciler.In(a.Env).FailPlan(ctx, site, request, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
+			return w.Reconciler.In(a.Env).FailPlan(ctx, client, request, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
 		}
-		return w.Reconciler.In(a.Env).PlanChange(ctx, site, request, dir, workers)
+		return w.Reconciler.In(a.Env).PlanChange(ctx, client, request, dir, workers)
 	})
 	if done != nil {
 		defer done.Wait()
@@ -172,22 +172,22 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 			return w.Queue.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number)))
 		})
 	case err != nil:
-		return w.reportOnCommit(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
+		return w.reportOnCommit(ctx, client, job.JobRow, a.Head, a.BaseBranch, "plan", err)
 	case done == nil:
 		return nil
 	}
 	if err := markPlansCancelled(done.Plans, a, cancelled); err != nil {
 		return err
 	}
-	return w.save(ctx, site, job, done, time.Since(start))
+	return w.save(ctx, client, job, done, time.Since(start))
 }
 
 // save stores the plans and completes the job.
-func (w *planWorker) save(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs], done *reconciling.PlannedChange, took time.Duration) error {
+func (w *planWorker) save(ctx context.Context, client *repository.Client, job *river.Job[PlanArgs], done *reconciling.PlannedChange, took time.Duration) error {
 	a := job.Args
 	logs.Add(ctx, slog.Int("plans", len(done.Plans)))
-	stored := w.Reconciler.HandOver(site.Repo, a.Number, done)
-	err := w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
+	stored := w.Reconciler.HandOver(client.Repo, a.Number, done)
+	err := w.Facts.SavePlans(ctx, client.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
 		if err := w.Queue.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))); err != nil {
 			return err
 		}
@@ -225,19 +225,19 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return err
 	}
 	defer unlock()
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
 	if w.Queue.ByEnv() && a.Env == "" {
-		return w.divide(ctx, site, job)
+		return w.divide(ctx, client, job)
 	}
-	if err := w.awaitUnread(ctx, site); err != nil {
+	if err := w.awaitUnread(ctx, client); err != nil {
 		return err
 	}
 	in := recording.RecordInput{
-		Comments: &mergeReader{comments: w.comments}, Held: w.holdMerges(site),
-		Site: site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= unplannedRetryPeriod,
+		Comments: &mergeReader{comments: w.comments}, Held: w.holdMerges(client),
+		Client: client, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= unplannedRetryPeriod,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
 		return recording.Record(runctl.With(ctx, w.controls()), w.Stage, in)
@@ -247,16 +247,16 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	}
 	if held, ok := errors.AsType[*recording.HeldError](err); ok {
 		w.Log.InfoContext(ctx, "a change of the rules is not recorded yet", "pull", held.Pull, "why", held.Why)
-		return w.finishHeld(ctx, site, job, records, held.Pull)
+		return w.finishHeld(ctx, client, job, records, held.Pull)
 	}
 	if errors.Is(err, &river.JobSnoozeError{}) { // a comment is being read
 		return cmp.Or(w.showRecorded(ctx, a, records), err)
 	}
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
-		return w.retryUnplanned(ctx, site, job, records, unplanned)
+		return w.retryUnplanned(ctx, client, job, records, unplanned)
 	}
 	if err != nil {
-		return w.reportOnCommit(ctx, site, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
+		return w.reportOnCommit(ctx, client, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
 	}
 	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
@@ -293,14 +293,14 @@ func unplannedRetryDelay(tried time.Duration) time.Duration {
 }
 
 // retryUnplanned reconciles what was recorded, shows that a merge failed to plan, and snoozes the job.
-func (w *recordWorker) retryUnplanned(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
+func (w *recordWorker) retryUnplanned(ctx context.Context, client *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
 	tried := w.Stage.Now().Sub(job.CreatedAt)
 	w.Log.WarnContext(ctx, "a merge failed to plan and is tried again", "commit", u.Commit, "why", u.Message, "tried", tried)
 	if err := w.showRecorded(ctx, job.Args, records); err != nil {
 		return err
 	}
 	if tried >= unplannedQuietPeriod {
-		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(unplannedRetryPeriod)); err != nil {
+		if err := w.Reconciler.Unplanned(ctx, client, job.Args.Branch, u, job.CreatedAt.Add(unplannedRetryPeriod)); err != nil {
 			return retryLater(err)
 		}
 	}
@@ -324,20 +324,20 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 		return err
 	}
 	defer unlock()
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
 		return retryLater(err)
 	}
-	judged, err := recording.JudgeBranch(ctx, w.Stage, site, a.Branch)
+	judged, err := recording.JudgeBranch(ctx, w.Stage, client, a.Branch)
 	for _, j := range judged {
 		if j.Rejected != nil { // the next tick tries again
 			w.Log.WarnContext(ctx, "a tag was rejected", "error", j.Rejected)
 		}
 	}
-	if err := errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)); err != nil {
+	if err := errors.Join(err, w.Reconciler.Ticked(ctx, client, a.Branch, judged)); err != nil {
 		return retryLater(err)
 	}
-	if _, err := recording.PruneGreenTags(ctx, w.Stage, site, a.Branch); err != nil { // the next tick tries again
+	if _, err := recording.PruneGreenTags(ctx, w.Stage, client, a.Branch); err != nil { // the next tick tries again
 		w.Log.WarnContext(ctx, "old green tags were not pruned", "error", err)
 	}
 	return nil

@@ -33,7 +33,7 @@ import (
 
 // ApplyInput names the environment and the commit to apply. A green commit is one whose required checks have passed.
 type ApplyInput struct {
-	Site    *repository.Site
+	Client  *repository.Client
 	Branch  string
 	Env     string
 	Project string // "" for the top-level project

@@ -19,8 +19,8 @@ import (
 type asker struct {
 	*stage.Stage
 
-	site  *repository.Site
-	apply *Apply
+	client *repository.Client
+	apply  *Apply
 }
 
 // request is a gate whose approvals are to be checked.
@@ -81,7 +81,7 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 	switch {
 	case r.Kind == applygates.Hotfix:
 		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
-		return guards.Question{Site: k.site, Project: a.Project, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
+		return guards.Question{Client: k.client, Project: a.Project, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
 	case r.Kind == applygates.Owners:
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
 		return release.Owners(r.Component, a.Commit, r.Plan.Side()), err
@@ -129,7 +129,7 @@ func (g answer) closure() applygates.Closure {
 // approvals returns a reader of the approvals that may authorise the apply.
 func (k asker) approvals() history.Approvals {
 	a := k.apply
-	r := history.Approvals{Stage: k.Stage, Site: k.site, Policy: a.Policy, Scope: a.Scope()}
+	r := history.Approvals{Stage: k.Stage, Client: k.client, Policy: a.Policy, Scope: a.Scope()}
 	if a.Release != nil {
 		r.Release = &a.Release.gates
 	}

@@ -17,5 +17,5 @@ func storeBase(ctx context.Context, in ApplyInput, t Target) error {
 		env.SetBase(t.base, repository.SHAs(t.line))
 		return nil, nil
 	})
-	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Base of the first apply", update))
+	return repository.Pushed(in.Client.Ledger.UpdateFetched(ctx, "Base of the first apply", update))
 }

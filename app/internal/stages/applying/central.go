@@ -10,16 +10,16 @@ import (
 )
 
 // RefuseUnenforceable returns a refusal if the server cannot enforce its central rules in an environment.
-func RefuseUnenforceable(ctx context.Context, site *repository.Site, env project.Env) error {
-	snap, err := site.Snapshot(ctx)
+func RefuseUnenforceable(ctx context.Context, client *repository.Client, env project.Env) error {
+	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	return refuseUnenforceable(ctx, site, snap, env)
+	return refuseUnenforceable(ctx, client, snap, env)
 }
 
-func refuseUnenforceable(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, env project.Env) error {
-	wait, err := repository.Unenforceable(ctx, site, snap, env)
+func refuseUnenforceable(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, env project.Env) error {
+	wait, err := repository.Unenforceable(ctx, client, snap, env)
 	if err != nil || wait.Reason == "" {
 		return err
 	}
@@ -27,18 +27,18 @@ func refuseUnenforceable(ctx context.Context, site *repository.Site, snap *ledge
 }
 
 // CentralChanged reports whether the server's central rules have changed since an apply checked its approvals.
-func CentralChanged(site *repository.Site, a *Apply) bool {
-	return central.Differ(a.Policy.Env.Central, repository.Enforced(site, a.Policy.Env.Name))
+func CentralChanged(client *repository.Client, a *Apply) bool {
+	return central.Differ(a.Policy.Env.Central, repository.Enforced(client, a.Policy.Env.Name))
 }
 
 // checkCentral returns why the central rules let no further step start, or "". A reload or a restart of the server can
 // change them during an apply.
 func (ex *execution) checkCentral(ctx context.Context, snap *ledger.Snapshot) (string, error) {
-	site, env := ex.in.Site, ex.apply.Policy.Env
-	newest := repository.UnderNewestRules(site)
+	client, env := ex.in.Client, ex.apply.Policy.Env
+	newest := repository.UnderNewestRules(client)
 	if len(repository.Enforced(newest, env.Name)) > 0 && CentralChanged(newest, ex.apply) {
 		return "the server's rules changed; the next apply checks the approvals again", nil
 	}
-	wait, err := repository.Unenforceable(ctx, site, snap, env)
+	wait, err := repository.Unenforceable(ctx, client, snap, env)
 	return wait.Description, err
 }

@@ -59,7 +59,7 @@ func (ex *execution) storeCommands(ctx context.Context) error {
 	for _, u := range commands {
 		names = append(names, u.Member)
 	}
-	return repository.EditHolds(ctx, ex.in.Site, "Stopped members", a.Prefix, a.Policy.Env.Name, func(env *rootstate.Env) {
+	return repository.EditHolds(ctx, ex.in.Client, "Stopped members", a.Prefix, a.Policy.Env.Name, func(env *rootstate.Env) {
 		env.AfterCommands(a.Commit, a.results(names))
 	})
 }

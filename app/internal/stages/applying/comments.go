@@ -27,14 +27,14 @@ type CommentReader interface {
 
 func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) (withdraw func()) {
 	again := t.records.StoppedAt(t.Commit) && t.correction == nil && in.Wave <= 1
-	if again && in.Comments != nil && in.Site.Forge != nil {
+	if again && in.Comments != nil && in.Client.Forge != nil {
 		return in.Comments.AnnounceRetry(ctx, st, in, t)
 	}
 	return func() {}
 }
 
 func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
-	if in.Comments == nil || in.Site.Forge == nil {
+	if in.Comments == nil || in.Client.Forge == nil {
 		return nil
 	}
 	return in.Comments.ReadGreen(ctx, st, in, t)

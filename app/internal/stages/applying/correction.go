@@ -72,7 +72,7 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 	if !t.Done {
 		return t, repository.Refusef("drift is not corrected: %s is not applied yet", project.Short(t.Commit))
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return t, err
 	}
@@ -83,9 +83,9 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 	t.correction = &Correction{Number: len(done) + 1, Components: in.Correct}
 	t.Done = false
 	t.Policy = t.correction.rename(t.Policy)
-	declaration, err := in.Site.Declaration(ctx, t.line[0].SHA)
+	declaration, err := in.Client.Declaration(ctx, t.line[0].SHA)
 	if err == nil {
-		t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
+		t.Refusal, err = recheckGreen(ctx, in.Client, t.Commit, declaration)
 	}
 	return t, err
 }

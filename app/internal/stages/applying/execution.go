@@ -56,12 +56,12 @@ func newExecution(ctx context.Context, in ApplyInput, a *Apply, session *plannin
 	return ex, err
 }
 
-func (ex *execution) asker() asker { return asker{ex.Stage, ex.in.Site, ex.apply} }
+func (ex *execution) asker() asker { return asker{ex.Stage, ex.in.Client, ex.apply} }
 
 // readLine sets ex.line to the branch's mainline. It uses the ledger as last fetched, so it knows the merges that were
 // recorded during the apply.
 func (ex *execution) readLine(ctx context.Context) error {
-	snap, err := ex.in.Site.Ledger.Offline(ctx)
+	snap, err := ex.in.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 		Session: ex.session, Outputs: ex.reader.Outputs(), Lease: ex.lease, Rounds: true, Uncovered: ex.uncovered,
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return save(ctx, ex.in.Journal, a) },
-		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Project: ex.in.Project, Commit: a.State.Commit}, Token: a.Token,
+		Memo: recovery.Memo{Repo: ex.in.Client.Repo.Key(), Env: a.Policy.Env.Name, Project: ex.in.Project, Commit: a.State.Commit}, Token: a.Token,
 	}, errors.Join(ex.session.ResetWorktrees(), ex.reader.ResetWorktrees())
 }
 
@@ -136,7 +136,7 @@ func (rn *runner) execute(ctx context.Context) error {
 
 // mayStart is the apply's [executor.Guard]. After an error nothing starts, and the apply resumes later.
 func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refusal rootstate.Refusal, _ error) {
-	a, site := ex.apply, ex.in.Site
+	a, client := ex.apply, ex.in.Client
 	// Ask before fetching: the server may wait for a comment, such as a revocation, to reach the ledger.
 	if ex.in.Held != nil {
 		if why, err := ex.in.Held(ctx, a.pulls()); err != nil || why != "" {
@@ -146,7 +146,7 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 	if err := ex.fetch(ctx, len(tasks) == 0); err != nil {
 		return refusal, err
 	}
-	snap, err := site.Ledger.Fetched(ctx)
+	snap, err := client.Ledger.Fetched(ctx)
 	if err != nil {
 		return refusal, err
 	}
@@ -195,9 +195,9 @@ func (a *Apply) pulls() (numbers []int) {
 // fetch reads the branch, its tags and the ledger again. Before a batch it also verifies the lease.
 func (ex *execution) fetch(ctx context.Context, batch bool) error {
 	if !batch {
-		return repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch)
+		return repository.FetchWithLedger(ctx, ex.in.Client, ex.apply.Branch)
 	}
-	if err := repository.FetchWithLedger(ctx, ex.in.Site, ex.apply.Branch, ex.lease.Refspec()); err != nil {
+	if err := repository.FetchWithLedger(ctx, ex.in.Client, ex.apply.Branch, ex.lease.Refspec()); err != nil {
 		return err
 	}
 	if err := ex.lease.Verify(ctx); err != nil {
@@ -214,13 +214,13 @@ func (ex *execution) unfinished() []string {
 
 // stillGreen rereads the fetched tags and the checks, because a commit can be revoked during an apply.
 func (ex *execution) stillGreen(ctx context.Context) (string, error) {
-	a, site := ex.apply, ex.in.Site
-	counting, err := repository.CountOne(ctx, site, ex.line, a.State.Commit)
+	a, client := ex.apply, ex.in.Client
+	counting, err := repository.CountOne(ctx, client, ex.line, a.State.Commit)
 	if err != nil {
 		return "", err
 	}
 	if !counting.Green[a.State.Commit] {
 		return notGreen(a.State.Commit, a.Branch, counting), nil
 	}
-	return recheckGreen(ctx, site, a.State.Commit, ex.tip.declaration)
+	return recheckGreen(ctx, client, a.State.Commit, ex.tip.declaration)
 }

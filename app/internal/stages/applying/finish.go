@@ -22,7 +22,7 @@ func (rn *runner) record(ctx context.Context) error {
 		return err
 	}
 	if open && a.Passes().Complete() {
-		if err := writeApplied(ctx, ex.Stage, ex.in.Site, a, ex.line, a.State.Via, ex.in.overlap.Lease); err != nil {
+		if err := writeApplied(ctx, ex.Stage, ex.in.Client, a, ex.line, a.State.Via, ex.in.overlap.Lease); err != nil {
 			return err
 		}
 	}

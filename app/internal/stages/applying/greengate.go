@@ -40,7 +40,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 // nothingToApply records a commit without changes as applied.
 func (rn *runner) nothingToApply(ctx context.Context) error {
 	a := rn.apply
-	if err := writeApplied(ctx, rn.Stage, rn.in.Site, a, rn.target.line, record.ViaNothing, nil); err != nil {
+	if err := writeApplied(ctx, rn.Stage, rn.in.Client, a, rn.target.line, record.ViaNothing, nil); err != nil {
 		return err
 	}
 	a.endAs(report.Nothing, "nothing to apply")

@@ -33,7 +33,7 @@ func (rn *runner) readHistory(ctx context.Context) error {
 
 // readAttempts fetches the ledger, and finds out what became of steps that a crash interrupted.
 func (rn *runner) readAttempts(ctx context.Context) (err error) {
-	rn.snap, err = rn.in.Site.Ledger.Snapshot(ctx)
+	rn.snap, err = rn.in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -42,7 +42,7 @@ func (rn *runner) readAttempts(ctx context.Context) (err error) {
 
 // listMerges reads the merges of an apply that cannot start, so that their pull requests can show why.
 func (rn *runner) listMerges(ctx context.Context) error {
-	snap, err := rn.in.Site.Ledger.Snapshot(ctx)
+	snap, err := rn.in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	a := rn.apply
 	commits, records, err := rn.target.unapplied(snap)
 	if err == nil && a.Policy.ReviewRules {
-		records, err = repository.ResolveMerges(ctx, rn.in.Site, records)
+		records, err = repository.ResolveMerges(ctx, rn.in.Client, records)
 	}
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func tracePast(ctx context.Context, a *Apply, session *planning.Session, now *le
 		return err
 	}
 	a.past, err = history.Trace{
-		Records: a.records(t.snap), Site: session.Input().Site, Project: planning.Declared{Session: session},
+		Records: a.records(t.snap), Client: session.Input().Client, Project: planning.Declared{Session: session},
 		Line: t.line, Earlier: t.earlier, Wait: t.Policy.Env.Wait, Now: session.Now(),
 		Planned: a.facts(), Span: a.span(), Approved: approved, Revoked: a.revoked,
 	}.Read(ctx)

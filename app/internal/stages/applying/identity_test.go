@@ -15,7 +15,7 @@ import (
 func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Now: time.Now}
-	site := stagetest.NewSite(t, gittest.Bare(t))
+	client := stagetest.NewClient(t, gittest.Bare(t))
 	for _, c := range []struct {
 		rule, gate string
 		release    bool // of a component of a promote, or of a fan-out
@@ -36,11 +36,11 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 		env := d.Bot.Envs[0]
 		a := &Apply{Op: "green-1", Policy: guards.PolicyOf(d, env)}
 		if c.release {
-			a.Release = &Release{gates: guards.ManualGates{Stage: st, Site: &repository.Site{}, Binds: d, Policy: guards.PolicyOf(d, env)}}
+			a.Release = &Release{gates: guards.ManualGates{Stage: st, Client: &repository.Client{}, Binds: d, Policy: guards.PolicyOf(d, env)}}
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := asker{st, site, a}.approvals().Question(t.Context(), applygates.Gate{Op: a.Op, Name: c.gate}, nil)
+		q, err := asker{st, client, a}.approvals().Question(t.Context(), applygates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -25,7 +25,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 		return nil, nil
 	}
 	t, err := GreenTarget(ctx, st, in)
-	if err == nil && !t.Done && t.Refusal == "" && in.Site.Forge != nil {
+	if err == nil && !t.Done && t.Refusal == "" && in.Client.Forge != nil {
 		if err := recordMissing(ctx, st, in, t); err != nil {
 			return nil, err
 		}
@@ -40,7 +40,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 	} else if err != nil {
 		return nil, err
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 // recordMissing records the branch's merges if the commit has no record or a record is not final. The apply would
 // otherwise miss an approval.
 func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -68,9 +68,9 @@ func recordMissing(ctx context.Context, st *stage.Stage, in ApplyInput, t Target
 	if err != nil || isRecorded && allFinal {
 		return err
 	}
-	defer repository.SetSnapshot(in.Site, nil)
+	defer repository.SetSnapshot(in.Client, nil)
 	_, err = recording.Record(ctx, st, recording.RecordInput{
-		Site: in.Site, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
+		Client: in.Client, Branch: in.Branch, Tip: t.line[0].SHA, Since: t.base, Plans: recording.NoPlans{}, Env: in.Env, Gate: in.Gate,
 		Project: in.Project, OnlyProject: in.OnlyProject, RequireReview: in.RequireReview, Comments: in.Comments, Progress: in.Progress, Held: in.Held,
 	})
 	if _, unplanned := errors.AsType[*recording.Unplanned](err); unplanned {
@@ -83,7 +83,7 @@ func storeMark(ctx context.Context, in ApplyInput, mark *record.Mark) error {
 	if mark == nil {
 		return nil
 	}
-	return repository.Pushed(in.Site.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(in.Client.Ledger.UpdateFetched(ctx, "Apply job", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: record.MarkPath(project.LedgerPrefix(in.Project), in.Env), Content: mark.JSON()}}, nil
 	}))
 }

@@ -17,7 +17,7 @@ import (
 // WithoutLapsed returns a copy of a stopped apply, for display, without the approvals that were revoked or dismissed
 // since it ran. No new run follows those events, so the stored one would still promise an apply. It checks the merges
 // that share a root with the given one, and returns a itself if all are still valid.
-func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, of record.Merge) (*Apply, error) {
+func WithoutLapsed(ctx context.Context, st *stage.Stage, client *repository.Client, snap *ledger.Snapshot, a *Apply, of record.Merge) (*Apply, error) {
 	if a.Report.Green == nil || a.Set == nil || a.Correction != nil {
 		return a, nil
 	}
@@ -25,7 +25,7 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	shown.transient = transient{}
 	shown.Included = slices.Clone(a.Included)
 	now := &shown
-	approvals := asker{st, site, now}.approvals()
+	approvals := asker{st, client, now}.approvals()
 	plans, err := approvals.Recheck(ctx, snap, countedFor(now, of))
 	if err != nil {
 		return a, err

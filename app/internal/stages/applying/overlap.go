@@ -80,9 +80,9 @@ func Shows(a *Apply) (commits []string) {
 
 // HandOver lets a newer apply start beside a running one. It records what the running apply has finished, and reserves
 // its other roots for it. a is a stored copy: the apply itself continues, and learns of this from the ledger.
-func HandOver(ctx context.Context, site *repository.Site, a *Apply, now time.Time) error {
-	defer repository.SetSnapshot(site, nil)
-	return repository.Pushed(site.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+func HandOver(ctx context.Context, client *repository.Client, a *Apply, now time.Time) error {
+	defer repository.SetSnapshot(client, nil)
+	return repository.Pushed(client.Ledger.Update(ctx, "Apply continues", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		own, end := env.Own(a.facts(), a.Token), a.end(now)
 		end.Reserved = slices.DeleteFunc(Reserved(a), func(name string) bool { return !own(name) })
 		if len(end.Reserved) == 0 || !env.CanHandOver(a.Token) {
@@ -194,7 +194,7 @@ func (ex *execution) ownMembers(ctx context.Context) ([]string, error) {
 	if !a.State.Independent {
 		return a.State.Order, nil
 	}
-	snap, err := ex.in.Site.Ledger.Fetched(ctx) // a handover is pushed from the same clone
+	snap, err := ex.in.Client.Ledger.Fetched(ctx) // a handover is pushed from the same clone
 	if err != nil {
 		return nil, err
 	}

@@ -122,7 +122,7 @@ func (rn *runner) checkOut(ctx context.Context, dir string) (err error) {
 	a := rn.apply
 	in := rn.in
 	rn.session, err = planning.SessionAt(ctx, rn.Stage, a.Commit, in.Project, dir, planning.PlanInput{
-		Site: in.Site, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Base, Head: a.Commit, Tried: a.Tried, States: a.States,
+		Client: in.Client, Env: a.Policy.Env, Envs: a.Policy.Envs, Base: a.Base, Head: a.Commit, Tried: a.Tried, States: a.States,
 		Ahead: a.Ahead, Unfinished: unfinishedMembers(a), Components: a.Correction.components(), Roots: a.Correction.addresses(),
 		RunDir: a.Dir, KeepTrees: true, Progress: in.Progress, WaveByWave: a.gated() || in.repair != nil,
 	})

@@ -46,21 +46,21 @@ func followRoots(ctx context.Context, a *Apply, in ApplyInput, session *planning
 		}
 		return nil, nil
 	})
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
 	if files, err := follow(snap); err != nil || len(files) == 0 || in.DryRun {
 		return err
 	}
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "Renamed or left-out roots", follow))
+	return repository.Pushed(in.Client.Ledger.Update(ctx, "Renamed or left-out roots", follow))
 }
 
 // claim records on the ledger that this apply has started, which keeps older commits from applying. It returns
 // record.ErrTaken if a newer run has done so first.
 func (ex *execution) claim(ctx context.Context) error {
 	a := ex.apply
-	return repository.Pushed(ex.in.Site.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(ex.in.Client.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		trackSteps(a, env)
 		if env.Owns(a.Token) || env.Continues(a.Token) {
 			return changesFiles(a, snap, starting)
@@ -82,7 +82,7 @@ func (ex *execution) claim(ctx context.Context) error {
 // storePause records what an apply has changed so far, when it leaves the rest to a later run.
 func (ex *execution) storePause(ctx context.Context) error {
 	a := ex.apply
-	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(ex.in.Client.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		untrackSteps(a, env)
 		return changesFiles(a, snap, paused)
 	})))
@@ -94,7 +94,7 @@ func (rn *runner) recordStops(ctx context.Context) error {
 	if a.decided == nil || a.Status == report.Nothing || WaveSkipped(a) || len(rn.in.overlap.Running) > 0 {
 		return nil
 	}
-	return repository.Pushed(rn.in.Site.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(rn.in.Client.Ledger.Update(ctx, "Stopped members", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		env.After(a.facts(), rootstate.End{Stops: a.decided, Seen: a.Seen, Retry: a.Retry})
 		_, confirmed, err := confirmUnknown(a, snap)
 		return confirmed, err
@@ -112,7 +112,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 	if cancelled := runctl.Cancelled(ctx); cancelled != nil {
 		end.Cancelled = cancelled.Error()
 	}
-	return repository.Pushed(ex.in.Site.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(ex.in.Client.Ledger.Update(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		untrackSteps(a, env)
 		if env.Continues(a.Token) {
 			return endBeside(a, snap, env, end)
@@ -164,9 +164,9 @@ func planFiles(a *Apply, snap *ledger.Snapshot, via string) ([]ledger.File, erro
 
 // writeApplied records that every root is up to date, and stores the plan. It does nothing if that is already
 // recorded. It may release the lease held, which can be nil.
-func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
+func writeApplied(ctx context.Context, st *stage.Stage, client *repository.Client, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
-	known, err := site.Ledger.Offline(ctx) // it shows which plans were not stored because they seem to show a secret
+	known, err := client.Ledger.Offline(ctx) // it shows which plans were not stored because they seem to show a secret
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 	if via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
-	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+	return repository.Pushed(held.WriteLast(ctx, client.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		untrackSteps(a, env)
 		if env.Continues(a.Token) { // a newer commit has started, whose record follows
 			return endBeside(a, snap, env, a.end(st.Now()))

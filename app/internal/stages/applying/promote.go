@@ -38,7 +38,7 @@ type PromoteInput struct {
 // components wait for an approval of that document. Nothing is rolled back.
 func Promote(ctx context.Context, st *stage.Stage, in PromoteInput) (*Apply, error) {
 	var a *Apply
-	err := st.WithLease(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
+	err := st.WithLease(ctx, in.Client, in.Env, in.Project, func(held *lease.Lease) error {
 		p := &promoter{runner: runner{Stage: st, in: in.ApplyInput, lease: held}, head: in.Head}
 		if err := p.do(ctx, p.findRelease, p.planRelease); err != nil {
 			return err
@@ -73,7 +73,7 @@ type promoter struct {
 func (p *promoter) findRelease(ctx context.Context) error {
 	in := p.in
 	if !in.DryRun {
-		if err := errors.Join(in.Site.FetchBranch(ctx, in.Branch), recording.RestartIfRewritten(ctx, p.Stage, in.Site, in.Branch, in.Env)); err != nil {
+		if err := errors.Join(in.Client.FetchBranch(ctx, in.Branch), recording.RestartIfRewritten(ctx, p.Stage, in.Client, in.Branch, in.Env)); err != nil {
 			return err
 		}
 	}
@@ -152,13 +152,13 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 	if err := p.session.CheckRunnable(names); err != nil {
 		return err
 	}
-	a.Release.gates = guards.ManualGates{Stage: p.Stage, Site: p.in.Site, Project: a.Project, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
+	a.Release.gates = guards.ManualGates{Stage: p.Stage, Client: p.in.Client, Project: a.Project, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
 	a.Release.components = p.session.Input().Project.Components
 	a.Release.Sources, err = p.session.ComponentSources(ctx, names)
 	if err != nil {
 		return err
 	}
-	snap, err := p.in.Site.Snapshot(ctx)
+	snap, err := p.in.Client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 // checkMerges marks the merges whose approval was revoked, or is no longer valid for another reason.
 func (p *promoter) checkMerges(ctx context.Context) error {
 	a := p.apply
-	snap, err := p.in.Site.Ledger.Snapshot(ctx)
+	snap, err := p.in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 	a := p.apply
 	v := gate.Verdict{Reason: gate.Reason{Code: gate.CodeReviewUnchecked}}
 	if p.canCheck(p.ofMerges) {
-		v, err = history.CheckMerge(ctx, p.in.Site, snap, a.Prefix, p.ofMerges, m)
+		v, err = history.CheckMerge(ctx, p.in.Client, snap, a.Prefix, p.ofMerges, m)
 	}
 	switch {
 	case err != nil, v.Open:
@@ -215,7 +215,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 // canCheck reports whether the approvals of merges can be checked. They cannot if that needs a forge, and there is none.
 func (p *promoter) canCheck(policy guards.Policy) bool {
 	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.Commit, p.in.Project), policy.Env.Gate).Signed()
-	return p.in.Site.Forge != nil || !needsForge
+	return p.in.Client.Forge != nil || !needsForge
 }
 
 // readAuthors finds the authors of the release's merges, whose approvals do not count under the review rule.
@@ -226,7 +226,7 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 		upstream[name] = a.Upstream[name]
 	}
 	a.Release.gates.Authors, err = recording.Deployment{
-		Site: p.in.Site, Project: a.Project, Policy: p.ofMerges, Commit: a.Commit, Base: a.Base, Upstream: upstream, Release: true,
+		Client: p.in.Client, Project: a.Project, Policy: p.ofMerges, Commit: a.Commit, Base: a.Base, Upstream: upstream, Release: true,
 		Warn: func(text string) { a.Warnings = lists.Union(a.Warnings, []string{text}) },
 	}.Authors(ctx)
 	return err
@@ -236,8 +236,8 @@ func (p *promoter) readAuthors(ctx context.Context) (err error) {
 // approvals.
 func (p *promoter) traceRelease(ctx context.Context) error {
 	in := p.in
-	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Site: in.Site, Branch: in.Branch, Env: in.Env, Project: in.Project, Commit: p.apply.Commit, Base: p.apply.Base})
-	snap, snapErr := in.Site.Ledger.Snapshot(ctx)
+	t, targetErr := GreenTarget(ctx, p.Stage, ApplyInput{Client: in.Client, Branch: in.Branch, Env: in.Env, Project: in.Project, Commit: p.apply.Commit, Base: p.apply.Base})
+	snap, snapErr := in.Client.Ledger.Snapshot(ctx)
 	if err := errors.Join(targetErr, snapErr); err != nil {
 		return err
 	}
@@ -245,7 +245,7 @@ func (p *promoter) traceRelease(ctx context.Context) error {
 	t.Policy.Env.ByRoot = true // so that the commit's own gates count
 	scope, err := ScopeOf(snap, t)
 	if err == nil && p.canCheck(t.Policy) {
-		p.onMerge, err = history.Approvals{Stage: p.Stage, Site: in.Site, Policy: t.Policy, Scope: scope}.Plans(ctx, snap, cover.Side{})
+		p.onMerge, err = history.Approvals{Stage: p.Stage, Client: in.Client, Policy: t.Policy, Scope: scope}.Plans(ctx, snap, cover.Side{})
 	}
 	if err != nil {
 		return err
@@ -259,7 +259,7 @@ func (p *promoter) refuseRevoked(ctx context.Context) error {
 	if a.facts().Revoked(p.onMerge, "") == "" {
 		return nil
 	}
-	snap, err := p.in.Site.Ledger.Snapshot(ctx)
+	snap, err := p.in.Client.Ledger.Snapshot(ctx)
 	var opened gate.Verdict
 	if err == nil && len(a.Opened) > 0 {
 		opened, err = p.asker().recheck(ctx, snap, a.Opened[0], a.Set)

@@ -105,8 +105,8 @@ func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string
 
 // CanResume reports whether a gate that the apply waits at is now open, or the gate of an older unapplied commit has a
 // new approval.
-func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
-	k := asker{st, site, a}
+func CanResume(ctx context.Context, st *stage.Stage, client *repository.Client, snap *ledger.Snapshot, a *Apply) (bool, error) {
+	k := asker{st, client, a}
 	if a.Release == nil {
 		if n, err := a.records(snap).CountAtGates(k.apply.Scope()); err != nil || n != a.EarlierApprovals {
 			return err == nil, err
@@ -122,9 +122,9 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 
 // VerdictNow checks a closed gate again, for display. The stored answer may be outdated, because an approval or a
 // revocation that leaves the gate closed starts no run.
-func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
+func VerdictNow(ctx context.Context, st *stage.Stage, client *repository.Client, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
 	lines, err := guards.GateLines(snap, a.Prefix, g.Op)
-	k := asker{st, site, a}
+	k := asker{st, client, a}
 	keys := a.voteKeys(awaitingVotes(k.apply, g))
 	if err != nil || len(keys) == 0 && !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
 		return gate.Verdict{Missing: g.Missing}, err
@@ -138,6 +138,6 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 }
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
-func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	return history.ReviewRule(ctx, site, a.Scope(), gateName, doc)
+func RuleAt(ctx context.Context, client *repository.Client, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+	return history.ReviewRule(ctx, client, a.Scope(), gateName, doc)
 }

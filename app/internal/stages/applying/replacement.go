@@ -46,7 +46,7 @@ func (c *Correction) repair() *record.Repair {
 
 // replacementTarget returns the commit that a root has applied. Planning a newer one would also apply merges.
 func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Target, error) {
-	env, err := repository.EnvOf(ctx, in.Site, in.Project, in.Env)
+	env, err := repository.EnvOf(ctx, in.Client, in.Project, in.Env)
 	root := env.Root(in.repair.Root)
 	switch {
 	case err != nil:

@@ -21,8 +21,8 @@ func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Re
 
 // EndHolds lets roots start again after a cancel, a failure or an interrupted step, because a user has asked for an
 // apply.
-func EndHolds(ctx context.Context, site *repository.Site, projectName, env string, scope rootstate.Scope) error {
-	return repository.EditHolds(ctx, site, "Apply requested", project.LedgerPrefix(projectName), env, func(e *rootstate.Env) {
+func EndHolds(ctx context.Context, client *repository.Client, projectName, env string, scope rootstate.Scope) error {
+	return repository.EditHolds(ctx, client, "Apply requested", project.LedgerPrefix(projectName), env, func(e *rootstate.Env) {
 		e.Retry(scope)
 		e.ReleaseLost(scope)
 	})
@@ -32,7 +32,7 @@ func EndHolds(ctx context.Context, site *repository.Site, projectName, env strin
 // failed roots by itself.
 func MarkRequested(ctx context.Context, client *repository.Client, t Target) error {
 	defer repository.SetSnapshot(client, nil)
-	return storeMark(ctx, ApplyInput{Site: client, Env: t.Policy.Env.Name, Project: t.projectName}, new(rootstate.RequestMark(t.Commit)))
+	return storeMark(ctx, ApplyInput{Client: client, Env: t.Policy.Env.Name, Project: t.projectName}, new(rootstate.RequestMark(t.Commit)))
 }
 
 // MarkPaused is MarkRequested for the commit of an apply that its host has stopped between two steps.

@@ -15,12 +15,12 @@ func Resume(ctx context.Context, st *stage.Stage, in ApplyInput, stored *Apply) 
 	var resumed *Apply
 	stored.transient = transient{}
 	defer writeReport(stored)
-	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
+	err := in.overlap.Lease.With(ctx, in.Client, in.Env, in.Project, func(held *lease.Lease) error {
 		rn := &runner{Stage: st, in: in, lease: held, apply: stored}
-		if err := in.Site.FetchBranch(ctx, stored.Branch); err != nil {
+		if err := in.Client.FetchBranch(ctx, stored.Branch); err != nil {
 			return err
 		}
-		if err := catchUp(ctx, rn.apply, in.Site, st.Now()); err != nil {
+		if err := catchUp(ctx, rn.apply, in.Client, st.Now()); err != nil {
 			return err
 		}
 		if stored.caughtUp {

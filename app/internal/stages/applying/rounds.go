@@ -122,7 +122,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	if set, err = set.Only(ready); err != nil {
 		return nil, err
 	}
-	snap, err := ex.in.Site.Ledger.Snapshot(ctx)
+	snap, err := ex.in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}

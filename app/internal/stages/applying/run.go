@@ -22,7 +22,7 @@ import (
 func Run(ctx context.Context, st *stage.Stage, in ApplyInput) (*Apply, error) {
 	in.overlap.Lease = cmp.Or(in.overlap.Lease, new(stage.SharedLease))
 	rn := &runner{Stage: st, in: in}
-	err := in.overlap.Lease.With(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
+	err := in.overlap.Lease.With(ctx, in.Client, in.Env, in.Project, func(held *lease.Lease) error {
 		rn.lease = held
 		if err := rn.do(ctx, rn.updateLedger, rn.findTarget, rn.plan, rn.readHistory, rn.readNewer, rn.decide); err != nil {
 			return rn.discard(err)
@@ -87,15 +87,15 @@ func (rn *runner) result() *Apply {
 	return rn.apply
 }
 
-func (rn *runner) asker() asker { return asker{rn.Stage, rn.in.Site, rn.apply} }
+func (rn *runner) asker() asker { return asker{rn.Stage, rn.in.Client, rn.apply} }
 
 // updateLedger fetches the branch, and records what the apply would otherwise miss.
 func (rn *runner) updateLedger(ctx context.Context) (err error) {
 	in := rn.in
-	if err := repository.FetchForStage(ctx, in.Site, in.Branch); err != nil {
+	if err := repository.FetchForStage(ctx, in.Client, in.Branch); err != nil {
 		return err
 	}
-	if err := recording.RestartIfRewritten(ctx, rn.Stage, in.Site, in.Branch, in.Env); err != nil {
+	if err := recording.RestartIfRewritten(ctx, rn.Stage, in.Client, in.Branch, in.Env); err != nil {
 		return err
 	}
 	rn.mark, err = prepareJob(ctx, rn.Stage, in)
@@ -161,7 +161,7 @@ func (rn *runner) admit(ctx context.Context, a *Apply) error {
 	if err := storeBase(ctx, rn.in, *t); err != nil {
 		return err
 	}
-	if err := errors.Join(readAttempted(ctx, a, rn.in.Site), releaseLost(ctx, a, rn.in, t, rn.Now())); err != nil {
+	if err := errors.Join(readAttempted(ctx, a, rn.in.Client), releaseLost(ctx, a, rn.in, t, rn.Now())); err != nil {
 		return err
 	}
 	a.Unfinished = t.records.Unfinished(repository.SHAs(t.line))

@@ -68,7 +68,7 @@ func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now ti
 	}
 	scope := rootstate.Scope{Roots: t.records.Lost()}
 	t.records.ReleaseLost(scope)
-	return EndHolds(ctx, in.Site, in.Project, in.Env, scope)
+	return EndHolds(ctx, in.Client, in.Project, in.Env, scope)
 }
 
 // LostRoots returns the roots that wait for a user to check what an interrupted step has done.

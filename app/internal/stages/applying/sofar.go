@@ -18,8 +18,8 @@ func StopsSoFar(a *Apply) rootstate.Stops {
 }
 
 // UnrecordedStops is StopsSoFar without the roots that a newer apply may have retried.
-func UnrecordedStops(ctx context.Context, site *repository.Site, a *Apply) (rootstate.Stops, error) {
-	snap, err := site.Ledger.Fetched(ctx) // a handover is pushed from the same clone
+func UnrecordedStops(ctx context.Context, client *repository.Client, a *Apply) (rootstate.Stops, error) {
+	snap, err := client.Ledger.Fetched(ctx) // a handover is pushed from the same clone
 	if err != nil {
 		return nil, err
 	}

@@ -37,14 +37,14 @@ func TestFailedCheckOverridesGreenTag(t *testing.T) {
 	for conclusion, want := range map[string]string{"success": "", "failure": "its checks do not pass now"} {
 		t.Run(conclusion, func(t *testing.T) {
 			t.Parallel()
-			site := stagetest.NewSite(t, remote)
-			site.Forge = checked{conclusion: conclusion}
+			client := stagetest.NewClient(t, remote)
+			client.Forge = checked{conclusion: conclusion}
 			st := &stage.Stage{Now: time.Now, DefaultEnv: "prod"}
-			found, err := GreenTarget(t.Context(), st, ApplyInput{Site: site, Branch: "main", Env: "prod"})
+			found, err := GreenTarget(t.Context(), st, ApplyInput{Client: client, Branch: "main", Env: "prod"})
 			if err != nil || found.Commit != sha || (found.Refusal == "") != (want == "") || !strings.Contains(found.Refusal, want) {
 				t.Errorf("where it begins: %q, %v; want %q", found.Refusal, err, want)
 			}
-			ex := &execution{Stage: st, in: ApplyInput{Site: site}, apply: &Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}}}
+			ex := &execution{Stage: st, in: ApplyInput{Client: client}, apply: &Apply{Branch: "main", Pass: Pass{State: run.State{Commit: sha}}}}
 			ex.apply.Commit = sha
 			if err := ex.readTip(t.Context(), nil); err != nil {
 				t.Fatal(err)

@@ -62,14 +62,14 @@ func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Att
 
 // mainline returns the reader of the environment's first-parent history. snap may be nil.
 func (in ApplyInput) mainline(snap *ledger.Snapshot) repository.Mainline {
-	return repository.MainlineOf(in.Site, snap, in.Env, in.Project)
+	return repository.MainlineOf(in.Client, snap, in.Env, in.Project)
 }
 
 // GreenTarget finds the commit to apply, and checks that it is green and not older than an earlier
 // attempt.
 func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, error) {
 	var t Target
-	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
+	if err := in.Client.FetchBranch(ctx, in.Branch); err != nil {
 		return t, err
 	}
 	line, err := in.mainline(nil).Of(ctx, in.Branch)
@@ -77,13 +77,13 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 		return t, err
 	}
 	t.line = line
-	declaration, err := in.Site.Declaration(ctx, line[0].SHA)
+	declaration, err := in.Client.Declaration(ctx, line[0].SHA)
 	if err != nil {
 		return t, err
 	}
 	t.Commit = in.Commit
 	if t.Commit == "" {
-		t.Commit, err = repository.LastGreen(ctx, in.Site, t.line)
+		t.Commit, err = repository.LastGreen(ctx, in.Client, t.line)
 		if err != nil {
 			return t, err
 		}
@@ -92,7 +92,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 		t.absent = declaration.Green != nil
 		return t, repository.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
 	}
-	counting, err := repository.CountOne(ctx, in.Site, t.line, t.Commit)
+	counting, err := repository.CountOne(ctx, in.Client, t.line, t.Commit)
 	if err != nil {
 		return t, err
 	}
@@ -108,7 +108,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, declaration *project.Declaration) error {
 	t.Prefix = project.LedgerPrefix(in.Project)
 	t.projectName = in.Project
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	env, line := t.records, repository.SHAs(t.line)
-	if missing := env.Missing(line); missing != "" && !in.Site.Clone.Shallow() {
+	if missing := env.Missing(line); missing != "" && !in.Client.Clone.Shallow() {
 		t.absent = true
 		return &repository.Refusal{Message: whyOffBranch(in.Branch, in.Env, missing)}
 	}
@@ -132,7 +132,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 			return err
 		}
 	}
-	previous, err := repository.LastGreen(ctx, in.Site, t.line[slices.Index(line, t.Commit)+1:])
+	previous, err := repository.LastGreen(ctx, in.Client, t.line[slices.Index(line, t.Commit)+1:])
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err := t.bind(in, st.DefaultEnv, declaration); err != nil {
 		return err
 	}
-	if err := refuseUnenforceable(ctx, in.Site, snap, t.Policy.Env); err != nil {
+	if err := refuseUnenforceable(ctx, in.Client, snap, t.Policy.Env); err != nil {
 		return err
 	}
 	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
@@ -157,7 +157,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		t.Policy.Env.ByRoot = false
 	}
 	var declared bool
-	t.Policy, declared, err = guards.WithContents(ctx, in.Site, t.Policy, t.Commit)
+	t.Policy, declared, err = guards.WithContents(ctx, in.Client, t.Policy, t.Commit)
 	if err != nil || t.Done {
 		return err
 	}
@@ -166,17 +166,17 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		t.predates = true
 		return repository.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
 	}
-	t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
+	t.Refusal, err = recheckGreen(ctx, in.Client, t.Commit, declaration)
 	return err
 }
 
 // recheckGreen rereads the checks if this server creates the tags, and returns why the commit is
 // not green.
-func recheckGreen(ctx context.Context, site *repository.Site, commit string, d *project.Declaration) (string, error) {
-	if d.Green == nil || site.Forge == nil || d.Bot == nil || !d.Bot.Tick {
+func recheckGreen(ctx context.Context, client *repository.Client, commit string, d *project.Declaration) (string, error) {
+	if d.Green == nil || client.Forge == nil || d.Bot == nil || !d.Bot.Tick {
 		return "", nil
 	}
-	runs, err := site.CheckRuns(ctx, *d.Green, commit)
+	runs, err := client.CheckRuns(ctx, *d.Green, commit)
 	if err != nil {
 		return "", fmt.Errorf("reading the checks of %s again: %w", commit, err)
 	}
@@ -199,7 +199,7 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 	}
 	env.Gate = cmp.Or(in.Gate, env.Gate)
 	env.WaveGate = cmp.Or(in.WaveGate, env.WaveGate)
-	t.Policy = guards.Under(guards.PolicyOf(tip, env), repository.Enforced(in.Site, env.Name))
+	t.Policy = guards.Under(guards.PolicyOf(tip, env), repository.Enforced(in.Client, env.Name))
 	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
 	return nil
 }
@@ -207,9 +207,9 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 // holdRules adds the earlier approval rules to the policy if nobody has approved their change, so that a merge cannot
 // loosen its own rules.
 func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
-	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Project)
+	held, heldErr := repository.HeldDeclarations(ctx, in.Client, snap, t.Policy.Env, in.Project)
 	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Project), in.Env, tip.Commit)
-	base, baseErr := in.Site.Declaration(ctx, t.base)
+	base, baseErr := in.Client.Declaration(ctx, t.base)
 	if repository.ForUser(baseErr) != nil { // an invalid one has no rules
 		baseErr = nil
 	}
@@ -237,18 +237,18 @@ func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.
 
 // PolicyNow returns the policy for an approval given now, which may differ from the one that the
 // apply started with.
-func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *Apply) (guards.Policy, error) {
-	tip, err := site.TipOf(ctx, a.Branch)
+func PolicyNow(ctx context.Context, st *stage.Stage, client *repository.Client, a *Apply) (guards.Policy, error) {
+	tip, err := client.TipOf(ctx, a.Branch)
 	if err != nil {
 		return guards.Policy{}, err
 	}
-	d, declarationErr := site.Declaration(ctx, tip)
-	snap, snapErr := site.Snapshot(ctx)
+	d, declarationErr := client.Declaration(ctx, tip)
+	snap, snapErr := client.Snapshot(ctx)
 	if err := errors.Join(declarationErr, snapErr); err != nil {
 		return guards.Policy{}, err
 	}
 	t := Target{base: a.Base}
-	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Project: a.Project}
+	in := ApplyInput{Client: client, Branch: a.Branch, Env: a.Policy.Env.Name, Project: a.Project}
 	t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env)
 	if err == nil {
 		err = t.bind(in, st.DefaultEnv, d)
@@ -259,7 +259,7 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, a *A
 	if err != nil {
 		return guards.Policy{}, err
 	}
-	p, _, err := guards.WithContents(ctx, site, t.Policy, a.Commit)
+	p, _, err := guards.WithContents(ctx, client, t.Policy, a.Commit)
 	if rootstate.Unapproved(a.States) != nil {
 		p.Env.ByRoot = false
 	}

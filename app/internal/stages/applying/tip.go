@@ -29,8 +29,8 @@ type branchTip struct {
 // readTip updates ex.line and ex.tip from the last fetch.
 func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 	a := ex.apply
-	site := ex.in.Site
-	commit, err := site.Clone.Resolve(ctx, site.BranchRef(a.Branch))
+	client := ex.in.Client
+	commit, err := client.Clone.Resolve(ctx, client.BranchRef(a.Branch))
 	if err == nil && (len(ex.line) == 0 || ex.line[0].SHA != commit) { // a long history is slow to read for each step
 		err = ex.readLine(ctx)
 	}
@@ -40,7 +40,7 @@ func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 	own := cmp.Or(a.Policy.Env.DeclaredAt, a.Commit)
 	tip := branchTip{commit: commit}
 	for _, sha := range append(repository.SHAs(repository.Between(ex.line, ex.line[0].SHA, own)), own) {
-		tip.declaration, err = site.Declaration(ctx, sha)
+		tip.declaration, err = client.Declaration(ctx, sha)
 		if repository.ForUser(err) == nil {
 			break
 		}
@@ -62,7 +62,7 @@ func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit 
 		return s, "", nil
 	}
 	rulesAt := func(commit string) project.RuleSet {
-		rules, readErr := repository.ReadRules(ctx, k.site, snap, project.Env{Name: k.apply.Policy.Env.Name, DeclaredAt: commit}, k.apply.Project)
+		rules, readErr := repository.ReadRules(ctx, k.client, snap, project.Env{Name: k.apply.Policy.Env.Name, DeclaredAt: commit}, k.apply.Project)
 		err = cmp.Or(err, readErr)
 		return rules.Rulebook[0]
 	}
@@ -93,7 +93,7 @@ func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (roo
 	if rule := ex.tip.stricter.NeedsPlan(members); rule != "" {
 		return rootstate.Checked(fmt.Sprintf("%s, and %q needs a new plan; the next apply makes it", changed, rule)), nil
 	}
-	k := asker{ex.Stage, ex.in.Site, withRulesOf(a, ex.tip.declaration)}
+	k := asker{ex.Stage, ex.in.Client, withRulesOf(a, ex.tip.declaration)}
 	invalid, err := ex.checkPassBy(ctx, k, snap)
 	if err == nil && invalid == "" {
 		invalid, err = ex.checkComponentGatesBy(ctx, k, snap)

@@ -20,8 +20,8 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 		explainDrift(a, covered)
 		return nil
 	}
-	links := recording.DiffLinks{Site: rn.in.Site}
-	revs := planning.NewRevisions(rn.Stage, rn.in.Site, a.Policy.Env, a.Project, a.Set.Shown())
+	links := recording.DiffLinks{Client: rn.in.Client}
+	revs := planning.NewRevisions(rn.Stage, rn.in.Client, a.Policy.Env, a.Project, a.Set.Shown())
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue

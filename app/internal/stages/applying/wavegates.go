@@ -77,7 +77,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 			a.Waits = fmt.Sprintf("wave %d has finished; run wave %d separately", a.OnlyWave, wave)
 			return nil, nil //nolint:nilnil // the next wave has its own run
 		}
-		snap, err := ex.in.Site.Ledger.Snapshot(ctx)
+		snap, err := ex.in.Client.Ledger.Snapshot(ctx)
 		if err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ func findReverted(ctx context.Context, a *Apply, session *planning.Session, line
 	if a.Correction != nil || a.revertedAt == line[0].SHA {
 		return nil
 	}
-	later := history.Later{Clone: session.Input().Site.Clone, Project: planning.Declared{Session: session}, Range: a.span().Range, Line: line, Since: a.Commit}
+	later := history.Later{Clone: session.Input().Client.Clone, Project: planning.Declared{Session: session}, Range: a.span().Range, Line: line, Since: a.Commit}
 	later.Env = a.Policy.Env.Name
 	if a.Release != nil {
 		later.Since = a.Policy.Env.DeclaredAt

@@ -30,7 +30,7 @@ import (
 
 // HandApproval is an approval given on the command line.
 type HandApproval struct {
-	Site *repository.Site
+	Client *repository.Client
 	// Declaration is read from the base branch, never from the change.
 	Declaration *project.Declaration
 	Project     string // the workspace project that the op belongs to
@@ -76,8 +76,8 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	var doc *changeset.Document
 	prefix := project.LedgerPrefix(in.Project)
 	seen := -1
-	fetched := in.Site.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
-	written, err := write(ctx, st, in.Site, in.Project, fetched, func(snap *ledger.Snapshot) (*preparedApproval, error) {
+	fetched := in.Client.Look(ctx, in.branchesOf(cmp.Or(in.Approval.Env, in.onlyEnv()))[0])
+	written, err := write(ctx, st, in.Client, in.Project, fetched, func(snap *ledger.Snapshot) (*preparedApproval, error) {
 		out = HandApproved{}
 		var err error
 		in.Approval, err = in.afterMerge(ctx, snap)
@@ -119,7 +119,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		planKnown := plan.document != nil || plan.waited
 		out.Withheld = planKnown && !out.WithDocument
 		out.Holes, out.Members = planning.HolesOf(in.Document)
-		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
+		repository.SetSnapshot(in.Client, snap) // check the approver against the same ledger
 		in.inForce = in.policyInForce(ctx, snap, approval)
 		if err := checkApprover(ctx, st, in, approval, guards.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
 			return nil, err
@@ -150,7 +150,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	out.Written = written
 	if err == nil && out.WithDocument {
 		var snap *ledger.Snapshot
-		if snap, err = in.Site.Ledger.Offline(ctx); err == nil && guards.Refused(snap, prefix, doc, out.Line.Sources) {
+		if snap, err = in.Client.Ledger.Offline(ctx); err == nil && guards.Refused(snap, prefix, doc, out.Line.Sources) {
 			out.WithDocument = false
 			out.Withheld = true
 		}
@@ -259,10 +259,10 @@ func checkApprover(ctx context.Context, st *stage.Stage, in HandApproval, a gate
 		}
 		hasTeam := strings.Contains(strings.Join(e.Approvers, ""), "/") // only the forge knows who is in one
 		needsForge := a.Agent || hasTeam
-		if needsForge && in.Site.Forge == nil {
+		if needsForge && in.Client.Forge == nil {
 			return nil
 		}
-		reason, err := repository.CheckAct(ctx, in.Site.Approvers(e, rule), in.Project, a, needs)
+		reason, err := repository.CheckAct(ctx, in.Client.Approvers(e, rule), in.Project, a, needs)
 		if err != nil {
 			return err
 		}
@@ -283,13 +283,13 @@ func checkApprover(ctx context.Context, st *stage.Stage, in HandApproval, a gate
 
 // PullApproval returns the state of a planned pull request's gate, for a host that stores no plans. pull
 // is called only under the review rule.
-func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, plan planning.PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
+func PullApproval(ctx context.Context, st *stage.Stage, client *repository.Client, plan planning.PullPlan, pull func() (engine.Change, error)) (report.Approval, error) {
 	pending := report.Approval{Status: report.Pending}
-	snap, err := site.Ledger.Snapshot(ctx)
+	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return pending, err
 	}
-	q := recording.PullQuestion{Site: site, Policy: plan.Policy, Project: plan.Project}
+	q := recording.PullQuestion{Client: client, Policy: plan.Policy, Project: plan.Project}
 	if plan.Set != nil { // unreviewed merges are listed even without a forge or a pull request
 		q.Plan = recording.StoredPlan{Document: plan.Set.Document, Shown: plan.Set.Shown()}
 		pending.Unreviewed, err = recording.Unreviewed(ctx, snap, q)
@@ -303,7 +303,7 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 		if err != nil {
 			return pending, err
 		}
-		if rule, err = site.ReviewRule(ctx, change, plan.Report.Base); err != nil {
+		if rule, err = client.ReviewRule(ctx, change, plan.Report.Base); err != nil {
 			return pending, err
 		}
 	}
@@ -311,6 +311,6 @@ func PullApproval(ctx context.Context, st *stage.Stage, site *repository.Site, p
 		return pending, nil
 	}
 	q.Number = *plan.Report.PR
-	q.Who = site.Approvers(plan.Policy.Env, rule)
+	q.Who = client.Approvers(plan.Policy.Env, rule)
 	return recording.ApprovalOfPull(ctx, st, snap, q)
 }

@@ -19,7 +19,7 @@ import (
 func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	here, elsewhere := stagetest.NewSite(t, remote), stagetest.NewSite(t, remote)
+	here, elsewhere := stagetest.NewClient(t, remote), stagetest.NewClient(t, remote)
 	act := gate.Act{Op: "pr-12", Gate: "pr-apply", Env: "prod", Origin: "cli"}
 	revoke := func() {
 		by := act
@@ -37,7 +37,7 @@ func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 		}
 		return time.Now()
 	}}
-	in := HandApproval{Site: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Sources: "known"}}
+	in := HandApproval{Client: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Sources: "known"}}
 	in.Approval.By = "github:alice"
 	var err error
 	in.Approval.Digest, err = digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64))

@@ -9,8 +9,8 @@ import (
 
 // LastCentralRules returns the central rules under which an environment last applied. Only the server knows whether
 // they still hold.
-func LastCentralRules(ctx context.Context, site *repository.Site, projectName, env string) ([]project.CentralRule, error) {
-	snap, err := site.Ledger.Offline(ctx)
+func LastCentralRules(ctx context.Context, client *repository.Client, projectName, env string) ([]project.CentralRule, error) {
+	snap, err := client.Ledger.Offline(ctx)
 	if err != nil {
 		return nil, err
 	}

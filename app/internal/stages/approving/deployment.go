@@ -12,7 +12,7 @@ import (
 // deploymentRule returns the review rule at the gate of a release, a fan-out, a manual run or an Op. It excludes the
 // authors that the last run stored there.
 func (in HandApproval) deploymentRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil || !in.policy(a).ReviewRules {
 		return nil, err
 	}

@@ -89,6 +89,6 @@ func (in HandApproval) commitsSinceGreen(ctx context.Context, snap *ledger.Snaps
 	if err != nil {
 		return nil, err
 	}
-	line, err := repository.MainlineOf(in.Site, snap, a.Env, in.Project).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
+	line, err := repository.MainlineOf(in.Client, snap, a.Env, in.Project).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
 	return line[:1+slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Project) == a.Op })], err
 }

@@ -118,10 +118,10 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 }
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
-	site := in.Site
+	client := in.Client
 	incomplete := a.Base == "" || a.Sources == ""
-	if incomplete && site.Forge != nil {
-		shown, err := shownInNote(ctx, site, number, a.Env, in.Project)
+	if incomplete && client.Forge != nil {
+		shown, err := shownInNote(ctx, client, number, a.Env, in.Project)
 		if err == nil && len(shown) > 0 {
 			a, err = fromNote(a, shown[len(shown)-1])
 		}
@@ -135,8 +135,8 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	if a.Head == "" {
 		return a, repository.Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
 	}
-	_ = site.FetchHead(ctx, number, a.Head) // the next line reports what is missing
-	if _, err := site.Clone.Resolve(ctx, a.Head); err != nil {
+	_ = client.FetchHead(ctx, number, a.Head) // the next line reports what is missing
+	if _, err := client.Clone.Resolve(ctx, a.Head); err != nil {
 		return a, repository.Refusef("not recorded: commit %s is not in this clone and could not be fetched; correct --head, or approve the newest plan", a.Head)
 	}
 	if a.Base != "" {
@@ -145,7 +145,7 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	// Assume the oldest base that the plan can have had, so that no later commit passes as reviewed.
 	tip, err := in.tipOf(ctx, a.Env)
 	if err == nil {
-		a.Base, err = site.Clone.MergeBase(ctx, tip, a.Head)
+		a.Base, err = client.Clone.MergeBase(ctx, tip, a.Head)
 	}
 	if err != nil {
 		return a, fmt.Errorf("--head %s: %w; correct it, or add --base as the plan printed it", a.Head, err)
@@ -169,7 +169,7 @@ func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
 
 // shownInNote returns the plans that chant's comment on a pull request has shown. The caller may not know chant's
 // account, so it trusts the comment only if it is the only such one by a bot or a user with write permission.
-func shownInNote(ctx context.Context, s *repository.Site, number int, env, projectName string) ([]note.ShownPlan, error) {
+func shownInNote(ctx context.Context, s *repository.Client, number int, env, projectName string) ([]note.ShownPlan, error) {
 	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
 	if err != nil {
 		return nil, err
@@ -181,7 +181,7 @@ func shownInNote(ctx context.Context, s *repository.Site, number int, env, proje
 func (in HandApproval) tipOf(ctx context.Context, env string) (string, error) {
 	branches := in.branchesOf(env)
 	for _, branch := range branches {
-		if tip, err := in.Site.TipOf(ctx, branch); !errors.Is(err, repository.ErrGone) {
+		if tip, err := in.Client.TipOf(ctx, branch); !errors.Is(err, repository.ErrGone) {
 			return tip, err
 		}
 	}
@@ -259,7 +259,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 // is for wrong clocks, and for a push to a branch that was already merged.
 func (in HandApproval) earliestMerge(ctx context.Context) time.Time {
 	const margin = 7 * 24 * time.Hour
-	head, err := in.Site.Clone.Commit(ctx, cmp.Or(in.Approval.Head, planning.OriginOf(in.Shown).Head))
+	head, err := in.Client.Clone.Commit(ctx, cmp.Or(in.Approval.Head, planning.OriginOf(in.Shown).Head))
 	if err != nil {
 		return time.Time{}
 	}
@@ -277,8 +277,8 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 		return nil, err
 	}
 	var change engine.Change
-	if in.Site.Forge != nil {
-		if change, err = in.Site.Forge.Change(ctx, in.Site.Repo, number); err != nil && !errors.Is(err, forges.ErrNotFound) {
+	if in.Client.Forge != nil {
+		if change, err = in.Client.Forge.Change(ctx, in.Client.Repo, number); err != nil && !errors.Is(err, forges.ErrNotFound) {
 			return nil, err
 		}
 	}
@@ -286,7 +286,7 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 	if change.MergeCommit != "" { // a fast-forward can be to a commit of any age
 		oldest = time.Time{}
 	}
-	line, err := repository.MainlineOf(in.Site, snap, env, in.Project).Recent(ctx, tip, oldest)
+	line, err := repository.MainlineOf(in.Client, snap, env, in.Project).Recent(ctx, tip, oldest)
 	for i, c := range line {
 		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
 			continue

@@ -17,12 +17,12 @@ import (
 // OpsToRevoke lists the ops that a revocation on the command line applies to. For a merged pull request,
 // they include its green commits. A gate or environment that looks mistyped is refused, because the
 // approval would silently stay valid.
-func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration, projectName string, act gate.Act) ([]string, error) {
+func OpsToRevoke(ctx context.Context, s *repository.Client, d *project.Declaration, projectName string, act gate.Act) ([]string, error) {
 	snap, err := s.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	greens, err := HandApproval{Site: s, Declaration: d, Project: projectName}.greenOpsOf(ctx, snap, act)
+	greens, err := HandApproval{Client: s, Declaration: d, Project: projectName}.greenOpsOf(ctx, snap, act)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	number, _, ofPull := project.PullOf(a.Op)
 	ofGreen := strings.HasPrefix(a.Op, "green-")
 	switch {
-	case in.Site.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
+	case in.Client.Forge == nil, ofGreen && project.DriftOf(a.Gate) > 0:
 		return nil, nil
 	case !ofPull && !ofGreen:
 		return in.deploymentRule(ctx, a)
@@ -41,7 +41,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 
 // repairRule returns the review rule that excludes the user who asked to replace a resource.
 func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.ReviewRule, error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil || !in.policy(a).ReviewRules {
 		return nil, err
 	}
@@ -49,16 +49,16 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 	if r == nil {
 		return nil, err
 	}
-	return recording.RepairRule(ctx, in.Site, snap, in.Project, *r)
+	return recording.RepairRule(ctx, in.Client, snap, in.Project, *r)
 }
 
 // pullRule returns the review rule of a pull request, which must be open.
 func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.Policy, number int) (*gate.ReviewRule, error) {
-	site := in.Site
-	change, err := site.Forge.Change(ctx, site.Repo, number)
+	client := in.Client
+	change, err := client.Forge.Change(ctx, client.Repo, number)
 	switch {
 	case errors.Is(err, forges.ErrNotFound):
-		return nil, repository.Refusef("%s has no pull request #%d; correct the op", site.Repo.FullName(), number)
+		return nil, repository.Refusef("%s has no pull request #%d; correct the op", client.Repo.FullName(), number)
 	case err != nil:
 		return nil, err
 	case change.State == engine.Merged:
@@ -68,18 +68,18 @@ func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.P
 	case !p.ReviewRules:
 		return nil, nil
 	}
-	tip, err := site.TipOf(ctx, change.BaseBranch)
+	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err != nil {
 		return nil, err
 	}
-	if err := site.FetchHead(ctx, number, change.Head); err != nil {
+	if err := client.FetchHead(ctx, number, change.Head); err != nil {
 		return nil, err
 	}
-	base, err := site.Clone.MergeBase(ctx, tip, change.Head)
+	base, err := client.Clone.MergeBase(ctx, tip, change.Head)
 	if err != nil {
 		return nil, err
 	}
-	q := recording.PullQuestion{Site: site, Policy: p, Project: in.Project, Number: number}
+	q := recording.PullQuestion{Client: client, Policy: p, Project: in.Project, Number: number}
 	if in.Document != nil && guards.BindsDocument(in.Document, in.Approval.Digest) {
 		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
 	}
@@ -90,16 +90,16 @@ func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.P
 func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env project.Env, a gate.Approval) (*gate.ReviewRule, error) {
 	branch := env.Branch
 	if branch == "" {
-		_, info, err := in.Site.Forge.Repository(ctx, in.Site.Repo)
+		_, info, err := in.Client.Forge.Repository(ctx, in.Client.Repo)
 		if err != nil {
 			return nil, err
 		}
 		branch = info.DefaultBranch
 	}
-	if err := in.Site.FetchBranch(ctx, branch); err != nil {
+	if err := in.Client.FetchBranch(ctx, branch); err != nil {
 		return nil, err
 	}
-	line, err := repository.MainlineOf(in.Site, nil, env.Name, in.Project).Of(ctx, branch)
+	line, err := repository.MainlineOf(in.Client, nil, env.Name, in.Project).Of(ctx, branch)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if at < 0 {
 		return nil, repository.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
 		target = records.Attempted()
 	}
-	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Site: in.Site, Branch: branch, Env: env.Name, Project: in.Project, Commit: target})
+	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Client: in.Client, Branch: branch, Env: env.Name, Project: in.Project, Commit: target})
 	if err != nil {
 		return nil, err
 	}
@@ -138,5 +138,5 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	if doc == nil || !doc.Verify() || !guards.BindsDocument(doc, a.Digest) { // of another plan
 		doc = guards.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
 	}
-	return history.ReviewRule(ctx, in.Site, scope, a.Gate, doc)
+	return history.ReviewRule(ctx, in.Client, scope, a.Gate, doc)
 }

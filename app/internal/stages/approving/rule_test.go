@@ -53,10 +53,10 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 		{"web", reviewed, pulls{}, ""},
 		{"pr-1", reviewed, nil, ""},
 	} {
-		site := stagetest.NewSite(t, gittest.Bare(t))
-		site.Repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
-		site.Forge = c.forge
-		in := HandApproval{Site: site, Declaration: c.declared}
+		client := stagetest.NewClient(t, gittest.Bare(t))
+		client.Repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
+		client.Forge = c.forge
+		in := HandApproval{Client: client, Declaration: c.declared}
 		approval := gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}, Digest: plan}
 		err := checkApprover(t.Context(), &stage.Stage{}, in, approval, nil)
 		_, refused := errors.AsType[*repository.Refusal](err)
@@ -81,7 +81,7 @@ func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
 	for name, closed := range map[string]bool{
 		"pr-apply": true, "pr-apply-round-2": true, "release-wave-2": true, "go-live-round-3": true, "seen": false,
 	} {
-		in := HandApproval{Site: &repository.Site{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
+		in := HandApproval{Client: &repository.Client{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
 		err := checkApprover(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}}, nil)
 		if _, refused := errors.AsType[*repository.Refusal](err); refused != closed || err != nil && !refused {
 			t.Errorf("%s: %v; want refused %v", name, err, closed)

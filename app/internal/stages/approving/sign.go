@@ -27,7 +27,7 @@ func (in HandApproval) policy(a gate.Approval) guards.Policy {
 // policyInForce tightens the policy with the earlier settings that still hold. It ignores a failure to read them,
 // because the gate checks them again.
 func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *guards.Policy {
-	p, _ := guards.InForce(ctx, in.Site, snap, in.policy(a), in.Project)
+	p, _ := guards.InForce(ctx, in.Client, snap, in.policy(a), in.Project)
 	return &p
 }
 

@@ -30,15 +30,15 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 		}
 		return doc
 	}
-	site, approved := stagetest.NewSite(t, gittest.Bare(t)), document("Monday")
+	client, approved := stagetest.NewClient(t, gittest.Bare(t)), document("Monday")
 	q := gate.Query{Op: "green-1", Gate: "pr-apply-round-2", Env: "prod", Now: time.Now()}
 	q.Digest, _ = changeset.WaveDigest(approved.Members)
 	waitAndApprove := func(sources map[string]string) (HandApproved, error) {
-		if _, err := (guards.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Answer(t.Context()); err != nil {
+		if _, err := (guards.Question{Client: client, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Answer(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return Approve(t.Context(), &stage.Stage{Now: time.Now}, HandApproval{
-			Site: site, Declaration: &project.Declaration{},
+			Client: client, Declaration: &project.Declaration{},
 			Approval: gate.Approval{Act: gate.Act{Op: q.Op, Gate: q.Gate, By: "github:alice"}, Digest: q.Digest},
 		})
 	}
@@ -47,7 +47,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	if err != nil || !done.WithDocument || done.Line.Sources != cover.SourcesHash(sources) {
 		t.Fatalf("got %+v, %v", done, err)
 	}
-	later, changed := guards.Question{Site: site, Query: q}, document("Tuesday")
+	later, changed := guards.Question{Client: client, Query: q}, document("Tuesday")
 	later.Query.Digest, _ = changeset.WaveDigest(changed.Members)
 	if got, err := later.About(cover.Side{Doc: changed}, nil).Answer(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
 		t.Errorf("the differing attribute is not named: %+v, %v", got, err)

@@ -100,7 +100,7 @@ const (
 var errNoLedger = repository.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
 
 type auditor struct {
-	site    *repository.Site
+	client  *repository.Client
 	snap    *ledger.Snapshot
 	current *project.Declaration
 	report  Report
@@ -109,8 +109,8 @@ type auditor struct {
 }
 
 // Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
-func Run(ctx context.Context, site *repository.Site, current *project.Declaration) (Report, error) {
-	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
+func Run(ctx context.Context, client *repository.Client, current *project.Declaration) (Report, error) {
+	a, err := eachEnvironment(ctx, client, current, func(e *environment) error {
 		if err := e.readRuns(); err != nil {
 			return err
 		}
@@ -125,15 +125,15 @@ func Run(ctx context.Context, site *repository.Site, current *project.Declaratio
 }
 
 // eachEnvironment visits the environments that have records on the clone's copy of the ledger.
-func eachEnvironment(ctx context.Context, site *repository.Site, current *project.Declaration, visit func(*environment) error) (*auditor, error) {
-	snap, err := site.Ledger.Offline(ctx)
+func eachEnvironment(ctx context.Context, client *repository.Client, current *project.Declaration, visit func(*environment) error) (*auditor, error) {
+	snap, err := client.Ledger.Offline(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if snap.Tip() == "" {
 		return nil, errNoLedger
 	}
-	a := &auditor{site: site, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
+	a := &auditor{client: client, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
 	if err := a.readRedactions(ctx); err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (a *auditor) environment(name, projectName string) *environment {
 // checkDeletions reports the files that were removed from the ledger, which chant never does. A removed
 // gate file shows as a missing approval instead, because comparing that flat directory is slow.
 func (a *auditor) checkDeletions(ctx context.Context) error {
-	deleted, err := a.site.Clone.Deleted(ctx, a.snap.Tip(), "_gates")
+	deleted, err := a.client.Clone.Deleted(ctx, a.snap.Tip(), "_gates")
 	for _, file := range deleted {
 		if _, restored, err := a.snap.Read(file); err != nil || !restored {
 			a.report.Gaps = append(a.report.Gaps, Gap{Code: codeMissing, Message: file + " was deleted from the ledger"})
@@ -379,7 +379,7 @@ func (e *environment) readBranch(ctx context.Context) (string, error) {
 		}
 	}
 	for _, branch := range branches {
-		line, err := repository.MainlineOf(e.site, e.snap, e.name, project.ProjectOfPrefix(e.prefix)).Of(ctx, branch)
+		line, err := repository.MainlineOf(e.client, e.snap, e.name, project.ProjectOfPrefix(e.prefix)).Of(ctx, branch)
 		if errors.Is(err, git.ErrUnknownRevision) {
 			continue
 		}

@@ -42,9 +42,9 @@ type Change struct {
 }
 
 // Changes lists applied changes as the ledger records them. Run verifies their approvals.
-func Changes(ctx context.Context, site *repository.Site, current *project.Declaration, f Filter) (History, error) {
+func Changes(ctx context.Context, client *repository.Client, current *project.Declaration, f Filter) (History, error) {
 	h := History{Changes: []Change{}}
-	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
+	a, err := eachEnvironment(ctx, client, current, func(e *environment) error {
 		if cmp.Or(f.Env, e.name) != e.name || !f.EveryProject && f.Project != e.projectName {
 			return nil
 		}

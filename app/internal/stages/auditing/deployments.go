@@ -91,7 +91,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 		return nil
 	}
 	rules := t.current.Commit
-	if trusted, _ := t.site.Clone.IsAncestor(ctx, d.Rules, rules); trusted { // a rewrite may have lost it
+	if trusted, _ := t.client.Clone.IsAncestor(ctx, d.Rules, rules); trusted { // a rewrite may have lost it
 		rules = d.Rules
 	}
 	t.policy, err = t.policyOf(ctx, record.Apply{Commit: rules, Base: rules})
@@ -99,7 +99,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 		return err
 	}
 	t.trustRedactions(t.policy.Identity)
-	t.rules, _, err = repository.OwnerRules(ctx, t.site.Approvers(t.policy.Env, nil), t.snap, t.projectName)
+	t.rules, _, err = repository.OwnerRules(ctx, t.client.Approvers(t.policy.Env, nil), t.snap, t.projectName)
 	if err != nil {
 		return err
 	}

@@ -22,13 +22,13 @@ func (e *environment) listFreezes(ctx context.Context) error {
 	if _, found, err := e.snap.Read(path); err != nil || !found {
 		return err
 	}
-	commits, err := e.site.Clone.Changing(ctx, e.snap.Tip(), path)
+	commits, err := e.client.Clone.Changing(ctx, e.snap.Tip(), path)
 	if err != nil {
 		return err
 	}
 	seen := map[string]bool{}
 	for _, c := range slices.Backward(commits) {
-		data, _, err := e.site.Clone.ReadFile(ctx, c.SHA, path)
+		data, _, err := e.client.Clone.ReadFile(ctx, c.SHA, path)
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ func (a *auditor) checkGreen(ctx context.Context) error {
 	if err != nil || len(pruned) == 0 && a.current.GreenTagRetention() == 0 {
 		return err
 	}
-	tags, err := a.site.GreenTags(ctx)
+	tags, err := a.client.GreenTags(ctx)
 	tagged := map[string]bool{}
 	for _, t := range tags {
 		tagged[t.Commit] = tagged[t.Commit] || t.Name == green.GreenPrefix+t.Commit

@@ -30,7 +30,7 @@ type Index struct {
 	// Unstored is the error from storing the index on the Shelf. The index can still be read.
 	Unstored error
 
-	site    *repository.Site
+	client  *repository.Client
 	current *project.Declaration
 	shelf   Shelf
 	snap    *ledger.Snapshot
@@ -87,12 +87,12 @@ type volume struct {
 var errRebuild = errors.New("the index of the ledger is incomplete")
 
 // OpenIndex brings the stored index up to date with the clone's copy of the ledger.
-func OpenIndex(ctx context.Context, site *repository.Site, current *project.Declaration, shelf Shelf) (*Index, error) {
-	snap, err := site.Ledger.Offline(ctx)
+func OpenIndex(ctx context.Context, client *repository.Client, current *project.Declaration, shelf Shelf) (*Index, error) {
+	snap, err := client.Ledger.Offline(ctx)
 	if err != nil {
 		return nil, err
 	}
-	x := &Index{site: site, current: current, shelf: shelf, snap: snap, made: map[string][]byte{}}
+	x := &Index{client: client, current: current, shelf: shelf, snap: snap, made: map[string][]byte{}}
 	if snap.Tip() == "" {
 		return x, nil
 	}

@@ -50,7 +50,7 @@ func (s *shelf) Replace(_ context.Context, parts map[string][]byte, keep map[str
 type growing struct {
 	t      *testing.T
 	remote string
-	site   *repository.Site
+	client *repository.Client
 	shelf  *shelf
 	files  map[string][]byte
 	clock  time.Time
@@ -61,7 +61,7 @@ func newGrowing(t *testing.T) *growing {
 	t.Helper()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main"})
-	return &growing{t: t, remote: remote, site: stagetest.NewSite(t, remote), shelf: &shelf{parts: map[string][]byte{}}, files: map[string][]byte{}, clock: time.Unix(1e9, 0)}
+	return &growing{t: t, remote: remote, client: stagetest.NewClient(t, remote), shelf: &shelf{parts: map[string][]byte{}}, files: map[string][]byte{}, clock: time.Unix(1e9, 0)}
 }
 
 func commitOf(n int) string { return fmt.Sprintf("%02x%038x", n*37%256, n+1) }
@@ -117,10 +117,10 @@ func (g *growing) open() *Index {
 		gittest.Write(g.t, g.remote, gittest.Commit{Branch: ledger.Branch, Files: g.files})
 		g.files = map[string][]byte{}
 	}
-	stagetest.Must(g.t, g.site.Clone.Fetch(g.t.Context(), g.site.Ledger.Refspec()))
+	stagetest.Must(g.t, g.client.Clone.Fetch(g.t.Context(), g.client.Ledger.Refspec()))
 	g.shelf.read = 0
 	g.shelf.written = 0
-	x, err := OpenIndex(g.t.Context(), g.site, &project.Declaration{}, g.shelf)
+	x, err := OpenIndex(g.t.Context(), g.client, &project.Declaration{}, g.shelf)
 	stagetest.Must(g.t, err)
 	return x
 }
@@ -140,7 +140,7 @@ func (g *growing) check(what string, x *Index, roots ...string) {
 	}
 	for _, name := range roots {
 		f := Filter{Env: "prod", Root: name}
-		all, err := Changes(ctx, g.site, x.current, f)
+		all, err := Changes(ctx, g.client, x.current, f)
 		stagetest.Must(t, err)
 		for i := range all.Changes {
 			all.Changes[i].Root = name

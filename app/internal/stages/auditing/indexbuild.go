@@ -23,7 +23,7 @@ const (
 // rebuild reads all records.
 func (x *Index) rebuild(ctx context.Context) error {
 	x.catalog = catalog{Format: indexFormat, Ledger: x.snap.Version(), Signed: x.needsSignatures()}
-	a := &auditor{site: x.site, snap: x.snap, current: x.current}
+	a := &auditor{client: x.client, snap: x.snap, current: x.current}
 	if err := a.readRedactions(ctx); err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (x *Index) reopenLast(ctx context.Context, env *envIndex) (c contents, _ er
 
 // auditor returns an auditor that trusts the redactions that were checked when the index was built.
 func (x *Index) auditor() *auditor {
-	return &auditor{site: x.site, snap: x.snap.Vouching(x.catalog.Vouched), current: x.current}
+	return &auditor{client: x.client, snap: x.snap.Vouching(x.catalog.Vouched), current: x.current}
 }
 
 // readCommits is [environment.readLog] for some commits, and for the newest applied one.

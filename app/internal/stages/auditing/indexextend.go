@@ -50,7 +50,7 @@ func (x *Index) extend(ctx context.Context) error {
 // has taken further.
 func (x *Index) sameHistory(ctx context.Context) bool {
 	descends := func(a, b string) bool {
-		yes, err := x.site.Clone.IsAncestor(ctx, a, b)
+		yes, err := x.client.Clone.IsAncestor(ctx, a, b)
 		return err == nil && yes
 	}
 	return descends(x.catalog.Ledger.Tip, x.snap.Tip()) || descends(x.snap.Tip(), x.catalog.Ledger.Tip)

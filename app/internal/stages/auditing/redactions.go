@@ -46,7 +46,7 @@ func (a *auditor) readRedactions(ctx context.Context) error {
 		if shown.Key == "" && r.Signature != "" {
 			a.report.Gaps = append(a.report.Gaps, Gap{Code: string(gate.CodeBadSignature), Message: "the signature of the redaction by " + r.By + " is not valid"})
 		}
-		shown.Listed = shown.Key != "" && redacting.SignedByListed(ctx, a.site, r, a.current)
+		shown.Listed = shown.Key != "" && redacting.SignedByListed(ctx, a.client, r, a.current)
 		a.report.Redactions = append(a.report.Redactions, shown)
 		for now, before := range r.Findings {
 			if shown.Listed || !redacting.NeedsSignature(a.current.Identity) {
@@ -65,7 +65,7 @@ func (a *auditor) vouch(ctx context.Context, r redacting.Record, signed bool) er
 	if len(r.Plans) == 0 {
 		return nil
 	}
-	versions, err := a.site.Clone.Versions(ctx, a.snap.Tip(), slices.Sorted(maps.Keys(r.Plans)))
+	versions, err := a.client.Clone.Versions(ctx, a.snap.Tip(), slices.Sorted(maps.Keys(r.Plans)))
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (a *auditor) vouch(ctx context.Context, r redacting.Record, signed bool) er
 		data, _, err := a.snap.Read(file)
 		sound := r.Vouches(file, data)
 		for i := 0; i < len(ids) && sound && err == nil; i++ {
-			data, err = a.site.Clone.ReadBlob(ctx, ids[i])
+			data, err = a.client.Clone.ReadBlob(ctx, ids[i])
 			_, sound = ledger.Unwrap(data)
 		}
 		if err != nil {

@@ -90,29 +90,29 @@ func newLeaky(t *testing.T, approved, applied string, waived ...terraform.Object
 	return l
 }
 
-func (l leaky) clone(t *testing.T) (*repository.Site, *project.Declaration) {
+func (l leaky) clone(t *testing.T) (*repository.Client, *project.Declaration) {
 	t.Helper()
 	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), l.remote, git.Auth{})
 	okay(t, err)
 	t.Cleanup(clone.Close)
 	okay(t, clone.Fetch(t.Context()))
-	site := &repository.Site{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
-	d, err := site.Declaration(t.Context(), site.BranchRef("main"))
+	client := &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
+	d, err := client.Declaration(t.Context(), client.BranchRef("main"))
 	okay(t, err)
-	return site, d
+	return client, d
 }
 
 func (l leaky) redact(t *testing.T, values ...string) {
 	t.Helper()
-	site, d := l.clone(t)
-	_, err := redacting.Run(t.Context(), redacting.Input{Site: site, Declaration: d, Values: values, By: "root", Reason: "leak"})
+	client, d := l.clone(t)
+	_, err := redacting.Run(t.Context(), redacting.Input{Client: client, Declaration: d, Values: values, By: "root", Reason: "leak"})
 	okay(t, err)
 }
 
 func (l leaky) wantAudit(t *testing.T, redactions int, gap string) {
 	t.Helper()
-	site, d := l.clone(t)
-	report, err := Run(t.Context(), site, d)
+	client, d := l.clone(t)
+	report, err := Run(t.Context(), client, d)
 	okay(t, err)
 	got := ""
 	for _, g := range report.Gaps {

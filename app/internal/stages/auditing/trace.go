@@ -48,7 +48,7 @@ type tracer struct {
 // newTracer loads the approval settings that were in force for an apply.
 func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer, err error) {
 	t = &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
-	if d, err := e.site.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
+	if d, err := e.client.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
 		t.declaredByRoot = slices.ContainsFunc(d.Envs(e.name), func(env project.Env) bool { return env.Name == e.name && env.ByRoot })
 	}
 	t.policy, err = e.policyOf(ctx, r)
@@ -57,7 +57,7 @@ func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer,
 		t.members, err = t.finished()
 	}
 	if err == nil {
-		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.projectName)
+		t.rules, _, err = repository.OwnerRules(ctx, e.client.Approvers(t.policy.Env, nil), e.snap, e.projectName)
 		t.rules = append(t.rules, central.Owners(r.Central)...)
 	}
 	return t, err
@@ -88,7 +88,7 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (guards.Poli
 	if at, known := e.index[r.Rules]; known && at < e.index[r.Commit] {
 		tip = r.Rules
 	}
-	d, err := e.site.Declaration(ctx, tip)
+	d, err := e.client.Declaration(ctx, tip)
 	if problem := repository.ForUser(err); problem != nil {
 		e.gap(r.Commit, codeUnreadable, "its declaration is not valid: "+problem.Error())
 		d, err = e.current, nil
@@ -103,7 +103,7 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (guards.Poli
 	if err == nil && m != nil {
 		held = m.HeldRules
 	}
-	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.projectName, held)
+	earlier, err := repository.DeclarationsAt(ctx, e.client, e.snap, e.name, e.projectName, held)
 	return guards.Under(guards.Beside(p, earlier...), r.Central), err
 }
 

@@ -121,7 +121,7 @@ func (l *auditLog) write(ctx context.Context) {
 	if l.d.own != nil || len(l.steps)+len(l.deployed)+len(l.unchanged) == 0 {
 		return
 	}
-	if _, err := l.d.in.Site.Ledger.UpdateFetched(ctx, "Deployment record", l.files); err != nil {
+	if _, err := l.d.in.Client.Ledger.UpdateFetched(ctx, "Deployment record", l.files); err != nil {
 		l.d.warnOnce([]string{"this deployment could not be recorded, so chant audit may not show all of it: " + redact.Text(err.Error())})
 	}
 }

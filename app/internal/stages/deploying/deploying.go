@@ -29,7 +29,7 @@ import (
 
 // DeployInput is a project to deploy directly, without a pull request or green commit.
 type DeployInput struct {
-	Site    *repository.Site
+	Client  *repository.Client
 	Commit  string // the working tree is never deployed
 	Project string // "" for the top-level project
 	Env     string
@@ -75,16 +75,16 @@ func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Depl
 	if err != nil {
 		return nil, err
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err == nil {
-		policy, err = guards.InForce(ctx, in.Site, snap, policy, in.Project)
+		policy, err = guards.InForce(ctx, in.Client, snap, policy, in.Project)
 	}
 	if err != nil {
 		return nil, err
 	}
 	in.Binds = new(*in.Binds)
 	in.Binds.Identity = policy.Identity
-	checkout, err := in.Site.Checkout(ctx, in.Commit, filepath.Join(in.Dir, "tree"))
+	checkout, err := in.Client.Checkout(ctx, in.Commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 		}
 	}
 	session, err := planning.NewSession(ctx, st, planning.PlanInput{
-		Site: in.Site, Checkout: checkout, Project: proj, Env: policy.Env, Envs: policy.Envs, Base: in.Commit,
+		Client: in.Client, Checkout: checkout, Project: proj, Env: policy.Env, Envs: policy.Envs, Base: in.Commit,
 		RunDir: in.Dir, KeepTrees: true, Progress: in.Progress,
 	}, instance)
 	if err != nil {
@@ -155,7 +155,7 @@ func (d *Deployment) Sources(ctx context.Context, names []string) (map[string]di
 
 // Deploy holds the environment's lease while do runs.
 func (d *Deployment) Deploy(ctx context.Context, do func() error) error {
-	return d.session.WithLease(ctx, d.in.Site, d.in.Env, d.in.Project, func(held *lease.Lease) error {
+	return d.session.WithLease(ctx, d.in.Client, d.in.Env, d.in.Project, func(held *lease.Lease) error {
 		if err := d.begin(ctx, held); err != nil {
 			return err
 		}
@@ -193,10 +193,10 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
 	own := sync.OnceValues(func() (guards.ManualGates, error) {
 		authors, err := recording.Deployment{
-			Site: d.in.Site, Project: d.in.Project, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
+			Client: d.in.Client, Project: d.in.Project, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
 			Warn: func(text string) { d.warnOnce([]string{text}) },
 		}.Authors(ctx)
-		return guards.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Project: d.in.Project, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
+		return guards.ManualGates{Stage: d.session.Stage, Client: d.in.Client, Project: d.in.Project, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
 	})
 	d.gates = func() (guards.ManualGates, error) {
 		gates, err := own()

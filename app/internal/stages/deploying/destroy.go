@@ -80,10 +80,10 @@ func DestroyPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (Pull
 		Stage: st, in: in, states: map[string][]deployedState{}, made: map[[2]string]*Deployment{},
 		result: PullEnvEnd{Env: name, PR: in.Number, Destroyed: []string{}, Failed: []EndFailure{}, Blocked: []string{}},
 	}
-	if err := ownCredentials(ctx, st, in.Site, name); err != nil {
+	if err := ownCredentials(ctx, st, in.Client, name); err != nil {
 		return e.result, err
 	}
-	err := st.WithLease(ctx, in.Site, name, in.Project, func(held *lease.Lease) error {
+	err := st.WithLease(ctx, in.Client, name, in.Project, func(held *lease.Lease) error {
 		e.lease = held
 		return e.run(ctx)
 	})

@@ -61,14 +61,14 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 	t.Helper()
 	remote, driver := gittest.Bare(t), &grouping{}
 	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: stagetest.Readers(t, "auto", "net", "app net", "data net", "web app")})
-	in := DeployInput{Site: stagetest.NewSite(t, remote), Commit: commit, Env: "prod", Binds: &project.Declaration{Commit: commit}, Dir: t.TempDir()}
-	stagetest.Must(t, in.Site.FetchBranch(t.Context(), "main"))
-	checkout, err := in.Site.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
+	in := DeployInput{Client: stagetest.NewClient(t, remote), Commit: commit, Env: "prod", Binds: &project.Declaration{Commit: commit}, Dir: t.TempDir()}
+	stagetest.Must(t, in.Client.FetchBranch(t.Context(), "main"))
+	checkout, err := in.Client.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
 	stagetest.Must(t, err)
 	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet(nil), Now: time.Now, NewID: uuid.NewString}
 	d, err := deploymentOf(t.Context(), st, in, guards.Policy{Env: project.Env{Name: "prod"}}, checkout, instance)
 	stagetest.Must(t, err)
-	held, err := lease.Open(in.Site.Clone, "test:1:00000000", lease.SystemClock()).Acquire(t.Context(), "prod", "test", time.Minute)
+	held, err := lease.Open(in.Client.Clone, "test:1:00000000", lease.SystemClock()).Acquire(t.Context(), "prod", "test", time.Minute)
 	stagetest.Must(t, err)
 	stagetest.Must(t, d.begin(t.Context(), held))
 	selection, err := graph.SelectChanges(d.Components(), graph.Changes{Components: []string{"net"}})

@@ -48,7 +48,7 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 		return env, rootstate.Checked(""), nil
 	}
 	prefix := project.LedgerPrefix(j.in.Project)
-	snap, err := j.in.Site.Ledger.Snapshot(ctx)
+	snap, err := j.in.Client.Ledger.Snapshot(ctx)
 	if err == nil {
 		env, err = repository.ReadHolds(snap, prefix, j.in.Env)
 	}

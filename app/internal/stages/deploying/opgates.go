@@ -139,7 +139,7 @@ func (r *opRun) useApprovals(ctx context.Context) error {
 }
 
 func (r *opRun) revoke(ctx context.Context, act gate.Act) error {
-	written, err := approving.Revoke(ctx, r.session.Stage, r.in.Site, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(r.in.Project)})
+	written, err := approving.Revoke(ctx, r.session.Stage, r.in.Client, approving.Revocation{Act: act, Prefix: project.LedgerPrefix(r.in.Project)})
 	if written.Warning != "" {
 		r.warnOnce([]string{written.Warning})
 	}

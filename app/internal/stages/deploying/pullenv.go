@@ -29,7 +29,7 @@ import (
 // PullEnvInput describes a pull request environment. The merge result is applied there without
 // gates.
 type PullEnvInput struct {
-	Site    *repository.Site
+	Client  *repository.Client
 	Number  int
 	Project string // "" for the top-level project
 	// Head is merged into BaseTip.
@@ -56,7 +56,7 @@ func OpenPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	if err != nil {
 		return nil, graph.Selection{}, err
 	}
-	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	mergeBase, err := in.Client.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, graph.Selection{}, err
 	}
@@ -72,10 +72,10 @@ func OpenPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 // request.
 func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deployment, error) {
 	name := pullenv.Name(in.Number)
-	if err := ownCredentials(ctx, st, in.Site, name); err != nil {
+	if err := ownCredentials(ctx, st, in.Client, name); err != nil {
 		return nil, err
 	}
-	commit, _, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	commit, _, conflicts, err := in.Client.Clone.MergeResult(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	if err != nil {
 		return nil, err
 	}
-	checkout, err := in.Site.Checkout(ctx, commit, filepath.Join(in.Dir, "tree"))
+	checkout, err := in.Client.Checkout(ctx, commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	own := &pullEnv{in: in, Instance: planning.Instance{Protected: declaredRoots(declared)}, taken: map[string]bool{}}
 	policy := guards.PolicyOf(declared[0].Declaration, project.Env{Name: name, DeclaredAt: in.BaseTip})
 	d, err := deploymentOf(ctx, st, DeployInput{
-		Site: in.Site, Commit: commit, Project: in.Project, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
+		Client: in.Client, Commit: commit, Project: in.Project, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
 	}, policy, checkout, &own.Instance)
 	if err != nil {
 		return nil, err
@@ -141,9 +141,9 @@ func declaredRoots(declared []*project.Workspace) []project.Root {
 }
 
 // ownCredentials requires separate credentials. Those of a declared environment are never used.
-func ownCredentials(ctx context.Context, st *stage.Stage, site *repository.Site, env string) error {
+func ownCredentials(ctx context.Context, st *stage.Stage, client *repository.Client, env string) error {
 	for _, kind := range []stage.CredentialKind{stage.ForPlan, stage.ForApply} {
-		pairs, err := st.Credentials.For(ctx, site.Repo, env, kind)
+		pairs, err := st.Credentials.For(ctx, client.Repo, env, kind)
 		if err != nil {
 			return fmt.Errorf("%s credentials of env %s: %w", kind, env, err)
 		}
@@ -159,7 +159,7 @@ func ownCredentials(ctx context.Context, st *stage.Stage, site *repository.Site,
 func (in PullEnvInput) declaredAtBase(ctx context.Context) ([]*project.Workspace, error) {
 	dir := filepath.Join(in.Dir, "base")
 	defer os.RemoveAll(dir)
-	checkout, err := in.Site.Checkout(ctx, in.BaseTip, dir)
+	checkout, err := in.Client.Checkout(ctx, in.BaseTip, dir)
 	if errors.Is(err, project.ErrNoDeclaration) {
 		return nil, nil
 	}
@@ -213,14 +213,14 @@ func stateOf(t *executor.Task) (string, error) {
 func writePullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput, e pullenv.Entry) error {
 	e.Timestamp = gate.Timestamp(st.Now())
 	path := pullenv.Path(project.LedgerPrefix(in.Project), in.Number)
-	return repository.Pushed(in.Site.Ledger.Update(ctx, "State of a pull request's environment", func(*ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(in.Client.Ledger.Update(ctx, "State of a pull request's environment", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: path, Content: e.Line(), Append: true}}, nil
 	}))
 }
 
 // readPullEnv returns the environment's ledger lines and the number of unreadable ones.
 func readPullEnv(ctx context.Context, in PullEnvInput) ([]pullenv.Entry, int, error) {
-	snap, err := in.Site.Ledger.Snapshot(ctx)
+	snap, err := in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return nil, 0, err
 	}

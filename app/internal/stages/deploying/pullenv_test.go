@@ -66,9 +66,9 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 	}
 	base := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: files})
 	head := gittest.Write(t, remote, gittest.Commit{Branch: "grow", From: base, Files: map[string][]byte{"a": []byte("1")}})
-	site := stagetest.NewSite(t, remote)
+	client := stagetest.NewClient(t, remote)
 	for _, branch := range []string{"main", "grow"} {
-		if err := site.FetchBranch(t.Context(), branch); err != nil {
+		if err := client.FetchBranch(t.Context(), branch); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -80,7 +80,7 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 		t.Fatal(err)
 	}
 	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet([]string{"KEY=own"}), NewID: uuid.NewString, Now: time.Now}
-	d, err := openPullEnv(t.Context(), st, PullEnvInput{Site: site, Number: 12, Head: base, BaseTip: base, Dir: t.TempDir()})
+	d, err := openPullEnv(t.Context(), st, PullEnvInput{Client: client, Number: 12, Head: base, BaseTip: base, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

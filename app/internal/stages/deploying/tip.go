@@ -30,21 +30,21 @@ func FollowRules(d *Deployment, branch string) { d.tip.branch = branch }
 // readTip fetches that branch. A failure to fetch is a warning, because a deployment may run without a remote.
 func (d *Deployment) readTip(ctx context.Context) error {
 	tip := &d.tip
-	site := d.in.Site
+	client := d.in.Client
 	if tip.branch == "" {
 		return nil
 	}
 	tip.mu.Lock()
 	defer tip.mu.Unlock()
-	ref := site.BranchRef(tip.branch)
-	if err := site.Clone.Fetch(ctx, "+refs/heads/"+tip.branch+":"+ref); err != nil {
+	ref := client.BranchRef(tip.branch)
+	if err := client.Clone.Fetch(ctx, "+refs/heads/"+tip.branch+":"+ref); err != nil {
 		d.warnOnce([]string{"branch " + tip.branch + " could not be fetched, so a change to its rules does not stop this run"})
 	}
-	commit, err := site.Clone.Resolve(ctx, ref)
+	commit, err := client.Clone.Resolve(ctx, ref)
 	if err != nil || commit == cmp.Or(tip.declaration, d.in.Binds).Commit {
 		return err
 	}
-	declaration, err := site.Declaration(ctx, commit)
+	declaration, err := client.Declaration(ctx, commit)
 	if repository.ForUser(err) != nil { // an invalid one adds no rules
 		return nil
 	} else if err != nil {
@@ -61,11 +61,11 @@ func (d *Deployment) readTip(ctx context.Context) error {
 }
 
 func (d *Deployment) rulesAt(ctx context.Context, commit string) (project.RuleSet, error) {
-	snap, err := d.in.Site.Ledger.Offline(ctx)
+	snap, err := d.in.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return project.RuleSet{}, err
 	}
-	rules, err := repository.ReadRules(ctx, d.in.Site, snap, project.Env{Name: d.in.Env, DeclaredAt: commit}, d.in.Project)
+	rules, err := repository.ReadRules(ctx, d.in.Client, snap, project.Env{Name: d.in.Env, DeclaredAt: commit}, d.in.Project)
 	if err != nil {
 		return project.RuleSet{}, err
 	}

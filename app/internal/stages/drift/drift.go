@@ -32,7 +32,7 @@ var ErrOverlapped = errors.New("an apply ran during the drift check; check again
 
 // Input names the environment to check.
 type Input struct {
-	Site                 *repository.Site
+	Client               *repository.Client
 	Branch, Env, Project string
 	Dir                  string // for checkouts and plans
 	Progress             func(line string)
@@ -99,7 +99,7 @@ func (r Result) Unchecked() []Member {
 // the lease, so it never delays an apply; instead it refuses a result that an apply overlapped. It ends
 // the open corrections whose drift is gone.
 func Check(ctx context.Context, st *stage.Stage, in Input) (Result, error) {
-	if err := in.Site.FetchBranch(ctx, in.Branch); err != nil {
+	if err := in.Client.FetchBranch(ctx, in.Branch); err != nil {
 		return Result{}, err
 	}
 	before, err := in.progress(ctx)
@@ -154,18 +154,18 @@ func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) 
 			Env: in.Env, Commit: p.roots.Commit, Base: p.roots.Commit, Via: record.ViaNothing, Correction: p.corrections + 1, Timestamp: gate.Timestamp(st.Now()),
 		})
 	}
-	snap, err := in.Site.Ledger.Fetched(ctx)
+	snap, err := in.Client.Ledger.Fetched(ctx)
 	if err != nil {
 		return err
 	}
 	if files, err := end(snap); err != nil || len(files) == 0 {
 		return err
 	}
-	return st.WithLease(ctx, in.Site, in.Env, in.Project, func(*lease.Lease) error {
+	return st.WithLease(ctx, in.Client, in.Env, in.Project, func(*lease.Lease) error {
 		if now, err := in.progress(ctx); err != nil || !reflect.DeepEqual(now, p) {
 			return cmp.Or(err, ErrOverlapped)
 		}
-		return repository.Pushed(in.Site.Ledger.Update(ctx, "Apply record", end))
+		return repository.Pushed(in.Client.Ledger.Update(ctx, "Apply record", end))
 	})
 }
 
@@ -180,7 +180,7 @@ type progress struct {
 }
 
 func (in Input) progress(ctx context.Context) (p progress, err error) {
-	snap, err := in.Site.Ledger.Snapshot(ctx)
+	snap, err := in.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return p, err
 	}
@@ -207,7 +207,7 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 // checkSettled refuses an environment with changes of an unfinished apply that the ledger does not
 // account for, which would read as drift. It returns the branch's commits, newest first.
 func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) ([]string, error) {
-	commits, err := repository.MainlineOf(in.Site, nil, in.Env, in.Project).Of(ctx, in.Branch)
+	commits, err := repository.MainlineOf(in.Client, nil, in.Env, in.Project).Of(ctx, in.Branch)
 	if err != nil {
 		return nil, err
 	}
@@ -228,7 +228,7 @@ func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) (
 	if behind && !p.settled {
 		return nil, repository.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
 	}
-	locks, err := guards.StateLocksOf(st, in.Site, in.Project, in.Env).Read(ctx)
+	locks, err := guards.StateLocksOf(st, in.Client, in.Project, in.Env).Read(ctx)
 	if err == nil && len(locks.Open) > 0 {
 		return nil, repository.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
 	}

@@ -25,7 +25,7 @@ type request struct {
 // waitingRequests returns the requested drift corrections that wait at a gate. Call it before the check plans, because a
 // later request may be for later drift.
 func (in Input) waitingRequests(ctx context.Context) (all []request, _ error) {
-	snap, err := in.Site.Ledger.Fetched(ctx)
+	snap, err := in.Client.Ledger.Fetched(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func (in Input) endRequests(ctx context.Context, st *stage.Stage, numbers []int)
 		}
 		return files, err
 	}
-	return st.WithLease(ctx, in.Site, in.Env, in.Project, func(*lease.Lease) error {
-		return repository.Pushed(in.Site.Ledger.Update(ctx, "Repair", mark))
+	return st.WithLease(ctx, in.Client, in.Env, in.Project, func(*lease.Lease) error {
+		return repository.Pushed(in.Client.Ledger.Update(ctx, "Repair", mark))
 	})
 }

@@ -81,7 +81,7 @@ func (s *survey) readChanges(ctx context.Context) error {
 	if len(s.roots.Ahead) == 0 && len(s.stopped) == 0 {
 		return nil
 	}
-	snap, err := s.Site.Ledger.Fetched(ctx)
+	snap, err := s.Client.Ledger.Fetched(ctx)
 	if err != nil {
 		return err
 	}
@@ -111,7 +111,7 @@ func (s *survey) readChanges(ctx context.Context) error {
 
 // plan plans the members that are at a commit. It must be called for the newest commit first.
 func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*planning.PlanSet, error) {
-	declaration, err := s.Site.Declaration(ctx, commit)
+	declaration, err := s.Client.Declaration(ctx, commit)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 	}
 	// Without groups, each root is compared with the outputs that are deployed now.
 	session, err := planning.SessionAt(ctx, st, commit, s.Project, "tree", planning.PlanInput{
-		Site: s.Site, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, Progress: s.Progress, WaveByWave: true,
+		Client: s.Client, Env: policy.Env, Envs: policy.Envs, Base: commit, Head: commit, Progress: s.Progress, WaveByWave: true,
 		RunDir: filepath.Join(s.Dir, project.Short(commit)),
 	})
 	if err != nil {

@@ -21,7 +21,7 @@ func (p *planner) adopted(ctx context.Context, members []*member) ([]report.Root
 	if in.Onto == "" || config == nil {
 		return nil, nil
 	}
-	files, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
+	files, err := in.Client.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
 	if err != nil || !slices.Contains(files, config.File) {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (p *planner) adopted(ctx context.Context, members []*member) ([]report.Root
 		if scan.Unit != nil {
 			code = in.scope.HomeOf(m.name)
 		}
-		if found, err := in.Site.Clone.ObjectIDs(ctx, in.Onto, code); err != nil {
+		if found, err := in.Client.Clone.ObjectIDs(ctx, in.Onto, code); err != nil {
 			return nil, err
 		} else if len(found) > 0 {
 			names = append(names, m.name)

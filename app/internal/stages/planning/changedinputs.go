@@ -48,7 +48,7 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 		}
 		for _, base := range bases {
 			if _, known := edits[base]; !known {
-				if edits[base], err = s.in.Site.Clone.ChangedFiles(ctx, base, s.in.Checkout.Commit); err != nil {
+				if edits[base], err = s.in.Client.Clone.ChangedFiles(ctx, base, s.in.Checkout.Commit); err != nil {
 					return err
 				}
 			}
@@ -93,7 +93,7 @@ func (s *Session) changedSettings(ctx context.Context, member, from, to string, 
 // unreviewedInputs returns the files that earlier merges changed without the approval of their owners, which was
 // possible because the plan was empty. That code takes effect with the member's next changes.
 func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
-	clone := s.in.Site.Clone
+	clone := s.in.Client.Clone
 	for _, m := range merges {
 		if !m.Unreviewed {
 			continue
@@ -134,13 +134,13 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 		return lists.Union([]string{in.Base}, in.Tried), nil
 	}
 	// The user who starts a run can choose any Base, so only the ledger is trusted here.
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.ProjectName), in.Env.Name)
 	if deployed := env.Commits().At(member); err == nil && deployed != "" {
-		if _, err := in.Site.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack that commit
+		if _, err := in.Client.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack that commit
 			return []string{deployed}, nil
 		}
 	}
@@ -150,7 +150,7 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 // changedSince returns the edited files that change a member's code, and the files that it no longer uses because of
 // the edits.
 func (in PlanInput) changedSince(ctx context.Context, base, member string, inputs *tfscan.Inputs, edited []string) ([]string, error) {
-	changed := history.CodeAmong(ctx, in.Site.Clone, inputs, edited, base, in.Checkout.Commit)
+	changed := history.CodeAmong(ctx, in.Client.Clone, inputs, edited, base, in.Checkout.Commit)
 	deleted := slices.DeleteFunc(lists.Without(edited, inputs.Among(edited)), func(file string) bool {
 		_, err := os.Lstat(filepath.Join(in.Checkout.Dir, file))
 		return err == nil
@@ -163,7 +163,7 @@ func (in PlanInput) changedSince(ctx context.Context, base, member string, input
 		return changed, err
 	}
 	if in.hasFileOwners(member, deleted...) {
-		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, before.InputsNamed(name), deleted, base, in.Checkout.Commit)...)
+		changed = append(changed, history.CodeAmong(ctx, in.Client.Clone, before.InputsNamed(name), deleted, base, in.Checkout.Commit)...)
 	}
 	return append(changed, lists.Without(in.droppedInputs(before, name, member, inputs), deleted)...), nil
 }
@@ -212,16 +212,16 @@ func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scann
 
 // ReadInputs adds the input files of each member to every version of the owner rules in book. It does nothing unless
 // the proposed version, later, may take an owner away.
-func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, projectName string, book project.Rulebook, later project.RuleSet) error {
+func ReadInputs(ctx context.Context, st *stage.Stage, client *repository.Client, env project.Env, projectName string, book project.Rulebook, later project.RuleSet) error {
 	if !book.NeedsInputs(later) {
 		return nil
 	}
-	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
+	scanner := &scanning.Scanner{Client: client, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
 	defer os.RemoveAll(scanner.RunDir)
 	for i := range book {
 		book[i].Inputs = map[string][]string{}
 		commit := book[i].Commit
-		if _, err := site.Clone.Resolve(ctx, commit); err != nil { // a force push has removed that commit
+		if _, err := client.Clone.Resolve(ctx, commit); err != nil { // a force push has removed that commit
 			commit = book[0].Commit
 		}
 		if err := scanner.WithCommit(ctx, commit, func(s *scanning.Scan) error {

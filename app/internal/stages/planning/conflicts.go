@@ -43,7 +43,7 @@ func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged 
 
 // readsAny reports whether any of the files is an input of a step, or a declaration, at a commit.
 func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string, files []string) (bool, error) {
-	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "conflicts"))
+	checkout, release, err := repository.Borrow(ctx, in.Client, commit, filepath.Join(in.Dir, "conflicts"))
 	if err != nil {
 		return false, err
 	}

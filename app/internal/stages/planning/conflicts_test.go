@@ -49,10 +49,10 @@ func TestWhichConflictsFailAPlan(t *testing.T) {
 				return l.Commit(t, remote, branch)
 			}
 			in := PullInput{Head: write(tt.ours, "change"), BaseTip: write(tt.later, "main"), BaseBranch: "main", Env: "dev", Dir: t.TempDir()}
-			in.Site = stagetest.NewSite(t, remote)
-			stagetest.Must(t, in.Site.FetchBranch(t.Context(), "main"))
-			stagetest.Must(t, in.Site.FetchBranch(t.Context(), "change"))
-			merged, _, conflicts, err := in.Site.Clone.DraftMerge(t.Context(), in.BaseTip, in.Head)
+			in.Client = stagetest.NewClient(t, remote)
+			stagetest.Must(t, in.Client.FetchBranch(t.Context(), "main"))
+			stagetest.Must(t, in.Client.FetchBranch(t.Context(), "change"))
+			merged, _, conflicts, err := in.Client.Clone.DraftMerge(t.Context(), in.BaseTip, in.Head)
 			if err != nil || len(conflicts) != 1 || conflicts[0] != tt.file {
 				t.Fatalf("conflicts %q: %v", conflicts, err)
 			}

@@ -35,7 +35,7 @@ func (s *Session) Approved(plan digest.Digest, by []string) *Session {
 // logins gives the steps of a session their credentials.
 type logins struct {
 	stage    *stage.Stage
-	site     *repository.Site
+	client   *repository.Client
 	env      string
 	project  project.Project
 	commit   string
@@ -46,7 +46,7 @@ type logins struct {
 
 func (s *Session) logins() logins {
 	return logins{
-		stage: s.Stage, site: s.in.Site, env: s.in.Env.Name, project: s.in.Project, commit: s.in.Checkout.Commit,
+		stage: s.Stage, client: s.in.Client, env: s.in.Env.Name, project: s.in.Project, commit: s.in.Checkout.Commit,
 		runDir: s.in.RunDir, purpose: s.purpose, approval: s.approval,
 	}
 }
@@ -55,7 +55,7 @@ func (s *Session) logins() logins {
 // default.
 func (l logins) entryOf(member string) stage.Entry {
 	selects := func(glob string) bool { return project.MatchName(glob, l.qualified(member)) }
-	for _, e := range l.stage.Credentials.Entries(l.site.Repo, l.env) {
+	for _, e := range l.stage.Credentials.Entries(l.client.Repo, l.env) {
 		if slices.ContainsFunc(e.Roots, selects) {
 			return e
 		}
@@ -72,7 +72,7 @@ func (l logins) login(ctx context.Context, step string, targets []engine.Target)
 	done = func() {}
 	entry := l.entryOf(targets[0].Member)
 	a := stage.Access{
-		Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: entry.Name,
+		Repo: l.client.Repo, Env: l.env, Kind: l.purpose, Entry: entry.Name,
 		Step: path.Join(l.runDir, step), Commit: l.commit, Digest: l.approval.digest, Approvers: l.approval.by,
 	}
 	for _, t := range targets {
@@ -144,6 +144,6 @@ func differingVars(plan, apply []string) (names []string, other bool) {
 // identityOf identifies the credentials that a member plans with.
 func (l logins) identityOf(ctx context.Context, member string) (identity string, known bool) {
 	return l.stage.Credentials.Identity(ctx, stage.Access{
-		Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: l.entryOf(member).Name, Roots: []string{l.qualified(member)},
+		Repo: l.client.Repo, Env: l.env, Kind: l.purpose, Entry: l.entryOf(member).Name, Roots: []string{l.qualified(member)},
 	})
 }

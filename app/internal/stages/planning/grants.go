@@ -30,7 +30,7 @@ func (l logins) checkGrant(ctx context.Context, member string) error {
 	}
 	dir := project.Locations(l.project)[member].Dir
 	id := grantID(l.project, member, dir)
-	if granted, err := l.stage.Credentials.Granted(ctx, l.site.Repo, l.env, e, id); granted || err != nil {
+	if granted, err := l.stage.Credentials.Granted(ctx, l.client.Repo, l.env, e, id); granted || err != nil {
 		return err
 	}
 	return engine.Tell(repository.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
@@ -41,14 +41,14 @@ func (l logins) checkGrant(ctx context.Context, member string) error {
 // uses the last applied commit or, before any apply, the default branch.
 func (l logins) updateGrants(ctx context.Context) error {
 	host := l.stage.Credentials
-	site := l.site
+	client := l.client
 	env := l.env
 	projectName := l.project.ProjectName
-	entries := host.Entries(site.Repo, env)
+	entries := host.Entries(client.Repo, env)
 	if len(entries) == 0 {
 		return nil
 	}
-	snap, err := site.Snapshot(ctx)
+	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -58,25 +58,25 @@ func (l logins) updateGrants(ctx context.Context) error {
 	}
 	applied := cmp.Or(records.Applied, &record.Apply{})
 	for _, e := range entries {
-		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, true) }); err != nil {
+		if err := host.Adopt(ctx, client.Repo, env, e, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, true) }); err != nil {
 			return err
 		}
 	}
-	return host.Expire(ctx, site.Repo, env, projectName, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
+	return host.Expire(ctx, client.Repo, env, projectName, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
 }
 
 // rootsAt returns the grant IDs of the roots at a commit: of every project if all is set, else of this one. An empty
 // commit means the default branch.
 func (l logins) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
-	site := l.site
+	client := l.client
 	if commit == "" {
-		if commit, err = site.TipOf(ctx, site.DefaultBranch); err != nil {
+		if commit, err = client.TipOf(ctx, client.DefaultBranch); err != nil {
 			return nil, err
 		}
 	}
 	dir := filepath.Join(l.runDir, "existing-"+l.stage.NewID())
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	checkout, err := site.Checkout(ctx, commit, dir)
+	checkout, err := client.Checkout(ctx, commit, dir)
 	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) {
 		return nil, nil
 	} else if err != nil {

@@ -23,7 +23,7 @@ func TestOnlyKubernetesStepsPlanWithTheKubeconfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	login := func(purpose stage.CredentialKind, kind string, pairs ...string) ([]string, error) {
-		l := logins{stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}, Credentials: stage.OneSet(pairs)}, site: &repository.Site{}, purpose: purpose}
+		l := logins{stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}, Credentials: stage.OneSet(pairs)}, client: &repository.Client{}, purpose: purpose}
 		targets := []engine.Target{{Kind: kind}}
 		done, err := l.login(t.Context(), "step", targets)
 		done()

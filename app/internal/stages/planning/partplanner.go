@@ -34,11 +34,11 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 	in.Env = like.Env
 	in.Project = like.Project
 	in.RootOnly = true
-	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	mergeBase, err := in.Client.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, err
 	}
-	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head) // the worker that divided the plan has checked for conflicts
+	commit, _, _, err := in.Client.Clone.DraftMerge(ctx, in.BaseTip, in.Head) // the worker that divided the plan has checked for conflicts
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 	if err != nil {
 		return nil, err
 	}
-	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, in.Client, commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		return nil, err
 	}

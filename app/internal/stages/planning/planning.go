@@ -36,7 +36,7 @@ import (
 
 // PlanInput is one project of one checkout, and the environment to plan it for.
 type PlanInput struct {
-	Site     *repository.Site
+	Client   *repository.Client
 	Checkout *repository.Checkout
 	Project  project.Project
 	Env      project.Env

@@ -40,11 +40,11 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	}
 	snap := in.scope.History.Fetched()
 	if snap == nil {
-		if snap, err = in.Site.Snapshot(ctx); err != nil {
+		if snap, err = in.Client.Snapshot(ctx); err != nil {
 			return in.unlessLedgerIsOptional(ctx, err)
 		}
 	}
-	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.ProjectName)
+	book, err := repository.ReadRules(ctx, in.Client, snap, in.Env, in.Project.ProjectName)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	}
 	planned, err := book.Planned(ctx, in.Checkout.Commit)
 	if err == nil {
-		err = ReadInputs(ctx, s.Stage, in.Site, in.Env, in.Project.ProjectName, book.Rulebook, planned)
+		err = ReadInputs(ctx, s.Stage, in.Client, in.Env, in.Project.ProjectName, book.Rulebook, planned)
 	}
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 			continue
 		}
 		c := engine.Check{Rule: rule, Dir: filepath.Join(in.RunDir, "policy-"+s.NewID())}
-		c.Err = repository.WriteRule(ctx, in.Site, rule, c.Dir)
+		c.Err = repository.WriteRule(ctx, in.Client, rule, c.Dir)
 		c.Replaced = slices.ContainsFunc(r.changes, func(change project.RuleChange) bool { return change.Old.Key() == rule.Key() })
 		r.checks = append(r.checks, c)
 	}
@@ -80,7 +80,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 // central rules. Such a plan does not need the ledger, and the apply checks any earlier versions that are still in
 // force.
 func (in PlanInput) unlessLedgerIsOptional(ctx context.Context, ledgerErr error) error {
-	if d, err := in.Site.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name))+len(repository.Central(in.Site).In(in.Env.Name)) == 0 {
+	if d, err := in.Client.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name))+len(repository.Central(in.Client).In(in.Env.Name)) == 0 {
 		return nil
 	}
 	return ledgerErr
@@ -99,7 +99,7 @@ func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, 
 	}
 	file := in.Checkout.Workspace.Declaration.File
 	if in.Onto != "" {
-		files, err := in.Site.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
+		files, err := in.Client.Clone.ChangedFiles(ctx, in.Onto, in.Checkout.Commit)
 		if err != nil || slices.Contains(files, file) || len(book[0].Changes(planned)) > 0 {
 			r.changes = changes
 			return err

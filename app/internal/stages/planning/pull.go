@@ -21,7 +21,7 @@ import (
 
 // PullInput is a pull request to plan.
 type PullInput struct {
-	Site *repository.Site
+	Client *repository.Client
 	// Head is planned merged into BaseTip.
 	Head, BaseTip, BaseBranch string
 	Number                    int
@@ -62,11 +62,11 @@ type Trust struct {
 // PlanPull plans a pull request's merge result for each environment and project. A conflict in a file
 // that plans read, or an invalid declaration, gives a failed report, not an error.
 func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, Trust, error) {
-	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	mergeBase, err := in.Client.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, Trust{}, err
 	}
-	commit, tree, conflicts, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
+	commit, tree, conflicts, err := in.Client.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, Trust{}, err
 	}
@@ -78,7 +78,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 	if problem != nil {
 		return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
 	}
-	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, in.Client, commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
 		if problem := repository.ForUser(err); problem != nil {
 			return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
@@ -109,11 +109,11 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 
 // Fail returns a failed plan for each environment and project. It reads only the base branch's declaration.
 func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([]PullPlan, Trust, error) {
-	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	mergeBase, err := in.Client.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, Trust{}, err
 	}
-	base, err := in.Site.Declaration(ctx, in.BaseTip)
+	base, err := in.Client.Declaration(ctx, in.BaseTip)
 	if err != nil && repository.ForUser(err) == nil {
 		return nil, Trust{}, err
 	}
@@ -165,8 +165,8 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 // trust reads the base branch's declaration. If that is missing or invalid, it uses the head's, so that a fix can be
 // planned.
 func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error) {
-	base, baseErr := in.Site.Declaration(ctx, in.BaseTip)
-	head, headErr := in.Site.Declaration(ctx, mergeResult)
+	base, baseErr := in.Client.Declaration(ctx, in.BaseTip)
+	head, headErr := in.Client.Declaration(ctx, mergeResult)
 	if baseErr == nil && errors.Is(headErr, project.ErrNoDeclaration) {
 		// If this passed, a single reviewer could remove every requirement for approvals.
 		headErr = repository.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
@@ -174,7 +174,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	if headErr != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, headErr
 	}
-	if err := refuseObstacles(in.Site, base, head); err != nil {
+	if err := refuseObstacles(in.Client, base, head); err != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, err
 	}
 	if baseErr != nil {
@@ -223,16 +223,16 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guard
 }
 
 func (in PullInput) inForce(ctx context.Context, p guards.Policy, projectName string) (guards.Policy, error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
-		return guards.Under(p, repository.Enforced(in.Site, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
+		return guards.Under(p, repository.Enforced(in.Client, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
 	}
-	return guards.InForce(ctx, in.Site, snap, p, projectName)
+	return guards.InForce(ctx, in.Client, snap, p, projectName)
 }
 
 func (in PullInput) planInput(p guards.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) PlanInput {
 	return PlanInput{
-		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
+		Client: in.Client, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
 		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.ProjectName)),
 		Progress: in.Progress, Ending: in.Ending, workers: in.workers,
 	}
@@ -293,13 +293,13 @@ func (in PullInput) bound(ctx context.Context, trust Trust) (repository.Bound, e
 	if trust.Declaration == nil {
 		return repository.Undeclared(), nil
 	}
-	projects, err := in.Site.Projects(ctx, trust.commit, trust.Declaration)
+	projects, err := in.Client.Projects(ctx, trust.commit, trust.Declaration)
 	return repository.NewBound(trust.Declaration, projects), err
 }
 
 // Bound returns the declaration whose environments PlanPull plans.
 func (in PullInput) Bound(ctx context.Context) (repository.Bound, error) {
-	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
+	commit, _, _, err := in.Client.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return repository.Bound{}, err
 	}
@@ -365,9 +365,9 @@ func PlanStatus(p *PlanSet) report.Status {
 
 // refuseObstacles refuses a pull request after which the central rules would keep an environment from applying. base
 // may be nil.
-func refuseObstacles(site *repository.Site, base, head *project.Declaration) error {
+func refuseObstacles(client *repository.Client, base, head *project.Declaration) error {
 	for _, env := range head.Envs("") {
-		rules := repository.Enforced(site, env.Name)
+		rules := repository.Enforced(client, env.Name)
 		switch added := central.AddedObstacles(base, head, env, rules); {
 		case len(added) == 0:
 		case added[0].Code == central.ObstacleInCI:

@@ -27,7 +27,7 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 	}
 	reuse := &engine.Reuse{
 		Cache: o.Cache, Now: p.Now, Started: o.Started, Accepts: o.Reuse.Accepts, Mask: maskedPlan,
-		Scope: fmt.Sprintf("%q %q %q %q %d", p.Version, p.in.Site.Repo.Key(), p.in.Env.Name, identity, o.Reuse.Fork),
+		Scope: fmt.Sprintf("%q %q %q %q %d", p.Version, p.in.Client.Repo.Key(), p.in.Env.Name, identity, o.Reuse.Fork),
 	}
 	for _, m := range members {
 		source, files, err := p.sourceBeforePlan(m)

@@ -62,8 +62,8 @@ type Revisions struct {
 }
 
 // NewRevisions returns the revisions of the plan that shown describes.
-func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, projectName string, shown guards.Shown) *Revisions {
-	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+func NewRevisions(st *stage.Stage, client *repository.Client, env project.Env, projectName string, shown guards.Shown) *Revisions {
+	scanner := &scanning.Scanner{Client: client, Env: env, Kinds: st.Kinds, Project: projectName, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &Revisions{scanner: scanner, shown: shown, byTree: map[string]Revision{}}
 }
 
@@ -73,7 +73,7 @@ func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
 	if commit == "" {
 		return rev, nil
 	}
-	tree, err := r.scanner.Site.Clone.TreeOf(ctx, commit)
+	tree, err := r.scanner.Client.Clone.TreeOf(ctx, commit)
 	if known, ok := r.byTree[tree]; err != nil || ok {
 		return known, err
 	}
@@ -124,12 +124,12 @@ func (r *Revisions) add(rev Revision, s *scanning.Scan, ref stepref.Ref) error {
 // Changed lists the files that differ between two commits and affect a member of the revision now. It ignores changes
 // to comments and spacing.
 func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
-	all, err := r.scanner.Site.Clone.ChangedFiles(ctx, from, to)
+	all, err := r.scanner.Client.Clone.ChangedFiles(ctx, from, to)
 	inputs := now.inputs[member]
 	if err != nil || inputs == nil {
 		return all, err
 	}
-	files := history.CodeAmong(ctx, r.scanner.Site.Clone, inputs, all, from, to)
+	files := history.CodeAmong(ctx, r.scanner.Client.Clone, inputs, all, from, to)
 	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
 	if len(declarations) == 0 {
 		return files, nil
@@ -157,7 +157,7 @@ func (r *Revisions) Unread(ctx context.Context, commit, member string, files []s
 // Uncancelled returns the merges without those that cancel out for a member: a merge and its later revert are both left
 // out.
 func (r *Revisions) Uncancelled(ctx context.Context, now Revision, member string, oldestFirst []record.Merge) ([]record.Merge, error) {
-	return history.Uncancelled(ctx, r.scanner.Site.Clone, revisionCode{r, now}, r.scanner.Env.Name, member, oldestFirst)
+	return history.Uncancelled(ctx, r.scanner.Client.Clone, revisionCode{r, now}, r.scanner.Env.Name, member, oldestFirst)
 }
 
 // revisionCode implements history.Code.

@@ -70,7 +70,7 @@ func newSession(st *stage.Stage, in PlanInput) *Session {
 
 func (in PlanInput) readScope(ctx context.Context, st *stage.Stage) (*scoping.Scope, error) {
 	request := scoping.Input{
-		Site: in.Site, Checkout: in.Checkout, Project: in.Project, Env: in.Env, Envs: in.Envs, Kinds: st.Kinds,
+		Client: in.Client, Checkout: in.Checkout, Project: in.Project, Env: in.Env, Envs: in.Envs, Kinds: st.Kinds,
 		Base: in.Base, Onto: in.Onto, States: in.States, Ahead: in.Ahead, Tried: in.Tried,
 		ForApply: in.KeepTrees, Survey: in.survey, RunDir: in.RunDir, NewID: st.NewID,
 	}
@@ -103,7 +103,7 @@ func (in PlanInput) within(scope *scoping.Scope, left *removals.Left) PlanInput 
 // earlier returns a session for the code of an earlier commit. The current policies check its plans.
 func (s *Session) earlier(old *scoping.Scope) *Session {
 	in := PlanInput{
-		Site: s.in.Site, Base: old.Checkout.Commit, Head: old.Checkout.Commit, RunDir: old.History.RunDir,
+		Client: s.in.Client, Base: old.Checkout.Commit, Head: old.Checkout.Commit, RunDir: old.History.RunDir,
 		Progress: s.in.Progress, KeepTrees: s.in.KeepTrees, kinds: s.in.kinds,
 	}
 	in = in.within(old, &removals.Left{})
@@ -129,7 +129,7 @@ func (s *Session) Reasons(ctx context.Context) (map[string]selecting.Reason, err
 // SessionAt is NewSession for a workspace project at a commit, which it checks out into the subdirectory dir of
 // in.RunDir.
 func SessionAt(ctx context.Context, st *stage.Stage, commit, projectName, dir string, in PlanInput) (s *Session, err error) {
-	in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir))
+	in.Checkout, err = in.Client.Checkout(ctx, commit, filepath.Join(in.RunDir, dir))
 	if err != nil {
 		return nil, err
 	}
@@ -157,14 +157,14 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if err != nil {
 		return nil, fmt.Errorf("%s credentials of env %s: %w", purpose, s.in.Env.Name, err)
 	}
-	o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose)
+	o.driver, err = s.TerraformDriver(ctx, s.in.Client.Repo, s.in.Env.Name, s.in.Project, purpose)
 	if err != nil {
 		return nil, err
 	}
 	if s.CompareKey != nil {
-		o.in.compareKey = s.CompareKey(s.in.Site.Repo)
+		o.in.compareKey = s.CompareKey(s.in.Client.Repo)
 	}
-	o.in.unpushedStates = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.ProjectName, s.in.Env.Name).UnpushedStates(s.in.Checkout.Commit)
+	o.in.unpushedStates = guards.StateLocksOf(s.Stage, s.in.Client, s.in.Project.ProjectName, s.in.Env.Name).UnpushedStates(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
 	}

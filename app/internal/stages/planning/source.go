@@ -151,7 +151,7 @@ func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]
 	if err != nil {
 		return nil, false, nil //nolint:nilerr // reported by ok
 	}
-	found, err := s.in.Site.Clone.ObjectIDs(ctx, s.in.Checkout.Commit, paths...)
+	found, err := s.in.Client.Clone.ObjectIDs(ctx, s.in.Checkout.Commit, paths...)
 	objects = map[string]string{}
 	for _, name := range paths {
 		objects[name] = found[name]

@@ -23,7 +23,7 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() || in.scope.Removals[name] != nil {
 		return nil, nil
 	}
-	driver, err := s.TerraformDriver(ctx, in.Site.Repo, in.Env.Name, in.Project, stage.ForPlan)
+	driver, err := s.TerraformDriver(ctx, in.Client.Repo, in.Env.Name, in.Project, stage.ForPlan)
 	if err != nil || driver == nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error 
 // packPinned packs the commit that a unit's source is pinned to, for use in the sandbox. It accepts only an ancestor of
 // the checkout, which every clone has and nobody can change.
 func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned string) error {
-	clone := s.in.Site.Clone
+	clone := s.in.Client.Clone
 	commit, err := clone.Resolve(ctx, pinned+"^{commit}")
 	inHistory := false
 	if err == nil && strings.HasPrefix(commit, pinned) {

@@ -37,7 +37,7 @@ func (p *planner) addUnreviewed(ctx context.Context, set *PlanSet, members []*me
 // files it now starts to use. uses is the value for guards.Origin.Uses.
 func (s *Session) notRun(ctx context.Context, members []*member) (idle map[string]record.Idle, uses map[string][]string, _ error) {
 	in := s.in
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, nil, in.unlessLedgerIsOptional(ctx, err)
 	}
@@ -45,7 +45,7 @@ func (s *Session) notRun(ctx context.Context, members []*member) (idle map[strin
 	var below rootstate.Span
 	if in.scope.History.TracksStates() {
 		origin := guards.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.left.Renamed}
-		below, err = records.Below(ctx, in.Site, origin, nil, in.Env.ApplyOnMerge)
+		below, err = records.Below(ctx, in.Client, origin, nil, in.Env.ApplyOnMerge)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -56,7 +56,7 @@ func (s *Session) notRun(ctx context.Context, members []*member) (idle map[strin
 	}
 	if in.Onto != "" {
 		pull := history.Pull{Below: below, Base: in.Onto, Merged: in.Checkout.Commit, Roots: emptyStates(members), Renamed: in.left.Renamed}
-		uses, err = records.Uses(ctx, in.Site.Clone, Declared{Session: s}, pull)
+		uses, err = records.Uses(ctx, in.Client.Clone, Declared{Session: s}, pull)
 		if err != nil {
 			return nil, nil, err
 		}

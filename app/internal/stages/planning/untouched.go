@@ -18,18 +18,18 @@ import (
 // Only baseTip is checked out, so the pull request's submodules and LFS files are not fetched
 // either. That is enough: a root can gain an input only by a change to one that it already has, and
 // a new root has a path that a root rule matches, or a backend.
-func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, change engine.Change, baseTip string) (bool, error) {
+func Untouched(ctx context.Context, st *stage.Stage, client *repository.Client, change engine.Change, baseTip string) (bool, error) {
 	if change.Fork {
 		return false, nil
 	}
-	if err := site.FetchHead(ctx, change.Number, change.Head); err != nil {
+	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return false, err
 	}
-	merged, _, conflicts, err := site.Clone.MergeResult(ctx, baseTip, change.Head)
+	merged, _, conflicts, err := client.Clone.MergeResult(ctx, baseTip, change.Head)
 	if err != nil || len(conflicts) > 0 {
 		return false, err
 	}
-	in := PlanInput{Site: site, Base: baseTip, Head: merged, RunDir: filepath.Join(st.Dir, "untouched-"+st.NewID())}
+	in := PlanInput{Client: client, Base: baseTip, Head: merged, RunDir: filepath.Join(st.Dir, "untouched-"+st.NewID())}
 	defer func() { _ = git.RemoveWorktree(in.RunDir) }()
 	untouched, err := in.selectsNothing(ctx, st, change.BaseBranch)
 	if repository.ForUser(err) != nil {
@@ -39,16 +39,16 @@ func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, chan
 }
 
 func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch string) (bool, error) {
-	files, err := in.Site.Clone.ChangedFiles(ctx, in.Base, in.Head)
+	files, err := in.Client.Clone.ChangedFiles(ctx, in.Base, in.Head)
 	if err != nil {
 		return false, err
 	}
-	d, err := in.Site.Declaration(ctx, in.Base)
+	d, err := in.Client.Declaration(ctx, in.Base)
 	if err != nil {
 		return false, err
 	}
 	var release func()
-	in.Checkout, release, err = repository.Borrow(ctx, in.Site, in.Base, filepath.Join(in.RunDir, "tree"))
+	in.Checkout, release, err = repository.Borrow(ctx, in.Client, in.Base, filepath.Join(in.RunDir, "tree"))
 	if err != nil {
 		return false, err
 	}

@@ -59,11 +59,11 @@ func TestUntouched(t *testing.T) {
 				State("a", "a").State("b", "b").Commit(t, remote, "main")
 			gittest.Run(t, remote, "branch", "change", tt.base.Commit(t, remote, "main"))
 			change := engine.Change{Number: 1, Head: tt.change.Commit(t, remote, "change"), BaseBranch: "main", Fork: tt.fork}
-			tip, site := tt.later.Commit(t, remote, "main"), stagetest.NewSite(t, remote)
-			stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
+			tip, client := tt.later.Commit(t, remote, "main"), stagetest.NewClient(t, remote)
+			stagetest.Must(t, client.FetchBranch(t.Context(), "main"))
 			// Without drivers and credentials, any attempt to plan panics.
 			st := &stage.Stage{Kinds: stagetest.Kinds(), Dir: t.TempDir(), DefaultEnv: "local", NewID: rand.Text}
-			if got, err := Untouched(t.Context(), st, site, change, tip); got != tt.want || err != nil {
+			if got, err := Untouched(t.Context(), st, client, change, tip); got != tt.want || err != nil {
 				t.Errorf("got %v, %v, want %v", got, err, tt.want)
 			}
 			if left, _ := os.ReadDir(st.Dir); len(left) > 0 {

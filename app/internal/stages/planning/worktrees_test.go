@@ -63,18 +63,18 @@ func planned(t *testing.T, drivers stage.Drivers, files map[string][]byte) (*sta
 		t.Fatal(err)
 	}
 	t.Cleanup(clone.Close)
-	site := &repository.Site{Clone: clone}
-	if err := site.FetchBranch(t.Context(), "main"); err != nil {
+	client := &repository.Client{Clone: clone}
+	if err := client.FetchBranch(t.Context(), "main"); err != nil {
 		t.Fatal(err)
 	}
 	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: drivers, Credentials: stage.OneSet(nil), NewID: uuid.NewString}
 	dir := t.TempDir()
-	checkout, err := site.Checkout(t.Context(), head, filepath.Join(dir, "tree"))
+	checkout, err := client.Checkout(t.Context(), head, filepath.Join(dir, "tree"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	set, err := PlanMembers(t.Context(), st, PlanInput{
-		Site: site, Checkout: checkout, Project: checkout.Workspace.Projects[0], Env: project.Env{Name: "prod"},
+		Client: client, Checkout: checkout, Project: checkout.Workspace.Projects[0], Env: project.Env{Name: "prod"},
 		Base: base, Head: head, RunDir: dir,
 	})
 	if err != nil {

@@ -40,7 +40,7 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 				count = max(count, i)
 				continue
 			}
-			unapplied, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Stop: base, Max: len(line)})
+			unapplied, err := in.Client.Clone.FirstParents(ctx, in.Tip, git.Walk{Stop: base, Max: len(line)})
 			if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the branch was rewritten since
 				return nil, err
 			}
@@ -58,7 +58,7 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 // that declaration. The declaration is nil if the environment is as old as the declaration, or as all of line.
 func (in RecordInput) lastWithout(ctx context.Context, p guards.Policy, line []git.Commit) (int, *project.Declaration, error) {
 	for i, c := range line {
-		d, err := in.Site.Declaration(ctx, c.SHA)
+		d, err := in.Client.Declaration(ctx, c.SHA)
 		switch {
 		case errors.Is(err, project.ErrNoDeclaration):
 			return 0, nil, nil
@@ -111,11 +111,11 @@ func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, en
 	if len(envs) < 2 {
 		return [][]project.Env{envs}, nil
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before, _ := in.Site.Declaration(ctx, in.Tip+"^") // nil if there is no valid one
+	before, _ := in.Client.Declaration(ctx, in.Tip+"^") // nil if there is no valid one
 	var older, unrecorded, added []project.Env
 	for _, env := range envs {
 		begun, err := Begun(snap, b, env)
@@ -172,7 +172,7 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 // the changes that they recorded and did not apply, without their approvals. For other commits, found is false.
 func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, projectName string) (draft draftRecord, found bool, _ error) {
 	prefix := project.LedgerPrefix(projectName)
-	snap, err := r.in.Site.Snapshot(ctx)
+	snap, err := r.in.Client.Snapshot(ctx)
 	if err != nil || guards.Declares(d, r.policy) {
 		return draft, false, err
 	}
@@ -189,7 +189,7 @@ func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *
 			return draft, false, err
 		}
 		if env.Applied != nil {
-			if applied, _ := r.in.Site.Clone.IsAncestor(ctx, r.commit.SHA, env.Applied.Commit); applied {
+			if applied, _ := r.in.Client.Clone.IsAncestor(ctx, r.commit.SHA, env.Applied.Commit); applied {
 				continue
 			}
 		}

@@ -42,13 +42,13 @@ func TestARenamedEnvironmentRecordsWhatWasNotApplied(t *testing.T) {
 			base := record.FirstRoots{Base: record.Base{Env: "prod", Commit: ids[tt.base]}}
 			gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{record.BasePath("", "prod"): base.JSON()}})
 
-			in := RecordInput{Site: stagetest.NewSite(t, remote), Branch: "main", Tip: ids["rename"]}
-			stagetest.Must(t, repository.FetchWithLedger(t.Context(), in.Site, "main", "+refs/heads/before:refs/remotes/origin/before"))
-			snap, err := in.Site.Snapshot(t.Context())
+			in := RecordInput{Client: stagetest.NewClient(t, remote), Branch: "main", Tip: ids["rename"]}
+			stagetest.Must(t, repository.FetchWithLedger(t.Context(), in.Client, "main", "+refs/heads/before:refs/remotes/origin/before"))
+			snap, err := in.Client.Snapshot(t.Context())
 			stagetest.Must(t, err)
-			bound, err := in.Site.BoundAt(t.Context(), in.Tip)
+			bound, err := in.Client.BoundAt(t.Context(), in.Tip)
 			stagetest.Must(t, err)
-			line, err := in.Site.Clone.FirstParents(t.Context(), in.Tip, git.Walk{Max: tt.depth})
+			line, err := in.Client.Clone.FirstParents(t.Context(), in.Tip, git.Walk{Max: tt.depth})
 			stagetest.Must(t, err)
 
 			due, err := in.sinceAdded(t.Context(), snap, bound, bound.EnvsOf("main", "")[0], line)

@@ -16,7 +16,7 @@ import (
 // approveByMerge writes the approval that merging implies in an environment that needs no approver. It is for the plan
 // that the pull request's note showed last, which no host replaces between the merge and its record.
 func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
-	site := r.in.Site
+	client := r.in.Client
 	env := r.policy.Env
 	if !r.merged || !env.MergeApproves {
 		return nil
@@ -24,17 +24,17 @@ func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
 	if d.plan.Document == nil || len(d.plan.Document.Members) == 0 {
 		return nil
 	}
-	comments, err := site.Forge.RecentComments(ctx, site.Repo, r.change.Number)
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, r.change.Number)
 	if err != nil {
 		return err
 	}
-	all, err := ShownAmong(ctx, site, comments, env.Name, d.projectName)
+	all, err := ShownAmong(ctx, client, comments, env.Name, d.projectName)
 	if err != nil || len(all) == 0 {
 		return err
 	}
 	shown := all[len(all)-1]
 	q := r.question(d)
-	stored, _, err := r.in.Plans.PullPlan(ctx, site.Repo, r.change.Number, shown.Head, env.Name, d.projectName)
+	stored, _, err := r.in.Plans.PullPlan(ctx, client.Repo, r.change.Number, shown.Head, env.Name, d.projectName)
 	if err != nil {
 		return err
 	}
@@ -42,8 +42,8 @@ func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
 		Act:    gate.Act{Op: project.OpPull(r.change.Number, d.projectName), Gate: env.Gate, Env: env.Name, By: gate.Nobody, Origin: gate.OriginMerge},
 		Digest: shown.Digest, Sources: shown.Sources, Head: shown.Head, Base: shown.Base,
 	}
-	defer repository.SetSnapshot(site, nil)
-	return repository.Pushed(site.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
+	defer repository.SetSnapshot(client, nil)
+	return repository.Pushed(client.Ledger.Update(ctx, "Gate resolution record", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		earlier, readErr := repository.ReadMerge(snap, q.prefix(), env.Name, r.commit.SHA)
 		v, err := evaluatePull(ctx, r.Stage, snap, q)
 		lines := v.facts.Lines

@@ -13,8 +13,8 @@ import (
 
 // DiffLinks makes links to the forge's comparison page. A link is optional, so errors leave it out.
 type DiffLinks struct {
-	Site *repository.Site
-	repo string
+	Client *repository.Client
+	repo   string
 }
 
 // ChangedFiles describes the files that keep an approval from covering a member. It is zero without files.
@@ -41,11 +41,11 @@ func WithCause(reason string, cause record.Uncovered) record.Uncovered {
 
 // To returns the link to the diff that left a member uncovered, or "".
 func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
-	if u.From == "" || l.Site.Forge == nil {
+	if u.From == "" || l.Client.Forge == nil {
 		return ""
 	}
 	if l.repo == "" {
-		_, info, err := l.Site.Forge.Repository(ctx, l.Site.Repo)
+		_, info, err := l.Client.Forge.Repository(ctx, l.Client.Repo)
 		l.repo = info.HTMLURL
 		if err != nil || l.repo == "" {
 			return ""
@@ -53,10 +53,10 @@ func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
 	}
 	page := "/compare/"
 	dots := ".."
-	if l.Site.Repo.Instance.Kind == engine.GitLab {
+	if l.Client.Repo.Instance.Kind == engine.GitLab {
 		page = "/-/compare/"
 	}
-	if linear, _ := l.Site.Clone.IsAncestor(ctx, u.From, u.To); linear {
+	if linear, _ := l.Client.Clone.IsAncestor(ctx, u.From, u.To); linear {
 		dots = "..."
 	}
 	return l.repo + page + u.From + dots + u.To

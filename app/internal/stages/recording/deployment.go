@@ -24,7 +24,7 @@ import (
 
 // Deployment is a commit that a release, a fan-out, a run or an Op deploys.
 type Deployment struct {
-	Site    *repository.Site
+	Client  *repository.Client
 	Project string
 	Policy  guards.Policy
 	Commit  string
@@ -73,10 +73,10 @@ type deploymentReader struct {
 }
 
 func (r *deploymentReader) read(ctx context.Context) (d applygates.Deployment, err error) {
-	if r.Site.Forge == nil {
+	if r.Client.Forge == nil {
 		return d, unknownAuthorsError{"there is no forge to name them; run this again with --forge"}
 	}
-	r.snap, err = r.Site.Ledger.Snapshot(ctx)
+	r.snap, err = r.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return d, err
 	}
@@ -115,7 +115,7 @@ func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]recor
 	if err != nil {
 		return nil, err
 	}
-	idle, err = repository.ResolveIdle(ctx, r.Site, idle)
+	idle, err = repository.ResolveIdle(ctx, r.Client, idle)
 	if !r.Release { // the plan of a release has these warnings
 		for _, m := range (rootstate.Range{}).Unreviewed(idle, slices.Sorted(maps.Keys(r.Upstream))) {
 			r.Warn(applygates.UnreviewedRow(m, idle).Warning())
@@ -145,10 +145,10 @@ func (r *deploymentReader) fetch(ctx context.Context, commit string) bool {
 	if _, read := r.ranges[commit]; read {
 		return true
 	}
-	if _, err := r.Site.Clone.Resolve(ctx, commit+"^{commit}"); err == nil {
+	if _, err := r.Client.Clone.Resolve(ctx, commit+"^{commit}"); err == nil {
 		return true
 	}
-	if err := r.Site.Clone.FetchCommit(ctx, commit, commit, "refs/chant/deployed"); !errors.Is(err, git.ErrUnknownRevision) {
+	if err := r.Client.Clone.FetchCommit(ctx, commit, commit, "refs/chant/deployed"); !errors.Is(err, git.ErrUnknownRevision) {
 		return true // after any other error, reading the commit fails
 	}
 	r.Warn("the deployed commit " + project.Short(commit) + " is not on the remote, so the review rule cannot count its authors")
@@ -198,7 +198,7 @@ func (r *deploymentReader) since(ctx context.Context, from string) ([]record.Mer
 }
 
 func (r *deploymentReader) walk(ctx context.Context, tip string, w git.Walk) (merges []record.Merge, _ error) {
-	line, err := repository.MainlineOf(r.Site, r.snap, r.Policy.Env.Name, r.Project).Walk(ctx, tip, w)
+	line, err := repository.MainlineOf(r.Client, r.snap, r.Policy.Env.Name, r.Project).Walk(ctx, tip, w)
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +230,7 @@ func (r *deploymentReader) mergeAt(ctx context.Context, c git.Commit) (record.Me
 		m.Status = string(report.Planned)
 	}
 	if len(m.Authors) > 0 {
-		m.Authors, err = repository.ResolveAuthors(ctx, r.Site, m)
+		m.Authors, err = repository.ResolveAuthors(ctx, r.Client, m)
 		return m, err
 	}
 	return r.withAuthors(ctx, m, c)
@@ -242,7 +242,7 @@ func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c gi
 	if err != nil {
 		return m, err
 	}
-	landed, err := r.Site.Clone.IsAncestor(ctx, c.SHA, r.Site.BranchRef(branch))
+	landed, err := r.Client.Clone.IsAncestor(ctx, c.SHA, r.Client.BranchRef(branch))
 	if err != nil {
 		return m, err
 	}
@@ -251,16 +251,16 @@ func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c gi
 		if err != nil {
 			return m, err
 		}
-		m.Authors, err = repository.WithMapped(ctx, r.Site, branch, authors)
+		m.Authors, err = repository.WithMapped(ctx, r.Client, branch, authors)
 		return m, err
 	}
-	change, merged, err := mergedBy(ctx, r.Site, c.SHA, branch)
+	change, merged, err := mergedBy(ctx, r.Client, c.SHA, branch)
 	if err != nil {
 		return m, err
 	}
 	if merged {
 		m.PR = &change.Number
-		m.Authors, err = r.Site.Authors(ctx, change, c.Parent)
+		m.Authors, err = r.Client.Authors(ctx, change, c.Parent)
 		return m, err
 	}
 	authors, err := r.commitAuthors(ctx, c)
@@ -275,25 +275,25 @@ func (r *deploymentReader) branch(ctx context.Context) (string, error) {
 	}
 	r.fetched = r.Policy.Env.Branch
 	if r.fetched == "" {
-		_, info, err := r.Site.Forge.Repository(ctx, r.Site.Repo)
+		_, info, err := r.Client.Forge.Repository(ctx, r.Client.Repo)
 		if err != nil {
 			return "", err
 		}
 		r.fetched = info.DefaultBranch
 	}
-	return r.fetched, r.Site.FetchBranch(ctx, r.fetched)
+	return r.fetched, r.Client.FetchBranch(ctx, r.fetched)
 }
 
 func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (authors []string, err error) {
 	commits := []git.Commit{top}
 	if len(top.Parents) > 1 {
-		commits, err = r.Site.Clone.Commits(ctx, top.Parent, top.SHA)
+		commits, err = r.Client.Clone.Commits(ctx, top.Parent, top.SHA)
 		if err != nil {
 			return nil, err
 		}
 	}
 	for _, c := range commits {
-		own, err := r.Site.CommitAuthors(ctx, c.SHA)
+		own, err := r.Client.CommitAuthors(ctx, c.SHA)
 		switch {
 		case errors.Is(err, forges.ErrNotFound):
 			return nil, unknownAuthorsError{"the forge does not have commit " + project.Short(c.SHA) + "; push it to any branch, and run this again"}
@@ -313,7 +313,7 @@ func (r *deploymentReader) approved(ctx context.Context) (merges []record.Merge,
 		if !applygates.WhollyApproved(m) || slices.Contains(r.undone, commit) {
 			continue
 		}
-		v, err := history.CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)
+		v, err := history.CheckMerge(ctx, r.Client, r.snap, r.prefix, r.Policy, m)
 		if err != nil {
 			return nil, err
 		}

@@ -19,7 +19,7 @@ import (
 
 // TagInput names the branch whose commits are checked.
 type TagInput struct {
-	Site   *repository.Site
+	Client *repository.Client
 	Green  project.Green
 	DryRun bool
 	// SkipCI asks GitLab to start no pipeline for the tags.
@@ -92,7 +92,7 @@ func (in TagInput) evaluate(ctx context.Context, sha string, tags []green.Tag, n
 	if j.Revoked {
 		return j, nil
 	}
-	runs, err := in.Site.CheckRuns(ctx, in.Green, sha)
+	runs, err := in.Client.CheckRuns(ctx, in.Green, sha)
 	if err != nil {
 		return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
 	}
@@ -124,25 +124,25 @@ func (in TagInput) push(ctx context.Context, tag *green.TagDue, now time.Time) e
 	if in.SkipCI {
 		option = "ci.skip"
 	}
-	return in.Site.Clone.PushTag(ctx, tag.Name, tag.Commit, tag.Message, now, option)
+	return in.Client.Clone.PushTag(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
 // TagGreenBranch fetches a branch and tags its commits as TagGreen does, if it is ci.green.branch.
-func TagGreenBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]green.TagDue, error) {
-	return tagsOf(JudgeBranch(ctx, st, site, branch))
+func TagGreenBranch(ctx context.Context, st *stage.Stage, client *repository.Client, branch string) ([]green.TagDue, error) {
+	return tagsOf(JudgeBranch(ctx, st, client, branch))
 }
 
 // JudgeBranch is TagGreenBranch with a result for each commit, newest first. Rejected tags are results, not errors. It
 // skips green commits older than what every environment has applied.
-func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]Judged, error) {
-	tip, err := site.TipOf(ctx, branch)
+func JudgeBranch(ctx context.Context, st *stage.Stage, client *repository.Client, branch string) ([]Judged, error) {
+	tip, err := client.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	d, err := site.Declaration(ctx, tip)
+	d, err := client.Declaration(ctx, tip)
 	if err != nil || d.Green == nil || d.Green.Branch != branch {
 		if err != nil && repository.ForUser(err) != nil {
 			return nil, nil //nolint:nilerr // an invalid declaration names no branch
@@ -150,20 +150,20 @@ func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, br
 		return nil, err
 	}
 	return tick(ctx, st, TagInput{
-		Site: site, Green: *d.Green, applied: lastApplied(ctx, st, site, branch, tip),
-		SkipCI: site.Repo.Instance.Kind == engine.GitLab && !d.TagPipelines(true),
+		Client: client, Green: *d.Green, applied: lastApplied(ctx, st, client, branch, tip),
+		SkipCI: client.Repo.Instance.Kind == engine.GitLab && !d.TagPipelines(true),
 	})
 }
 
 // lastApplied returns the commits last applied to the branch's environments, or nil if
 // one is unknown. It only saves requests, so the ledger as last fetched is sufficient.
-func lastApplied(ctx context.Context, st *stage.Stage, site *repository.Site, branch, tip string) map[string]bool {
-	b, err := site.BoundAt(ctx, tip)
+func lastApplied(ctx context.Context, st *stage.Stage, client *repository.Client, branch, tip string) map[string]bool {
+	b, err := client.BoundAt(ctx, tip)
 	if err != nil {
 		return nil
 	}
 	places := b.Places(branch, st.DefaultEnv)
-	snap, err := site.Ledger.Fetched(ctx)
+	snap, err := client.Ledger.Fetched(ctx)
 	if err != nil || len(places) == 0 {
 		return nil
 	}

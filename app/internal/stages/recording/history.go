@@ -51,12 +51,12 @@ func (t *tracer) load(ctx context.Context) error {
 	if t.revs != nil {
 		return nil
 	}
-	t.revs = planning.NewRevisions(t.Stage, t.Site, t.Policy.Env, t.Project, t.Plan.Shown)
+	t.revs = planning.NewRevisions(t.Stage, t.Client, t.Policy.Env, t.Project, t.Plan.Shown)
 	t.valid = map[record.Reliance]bool{}
 	t.merges = map[string]gate.Verdict{}
 	origin := planning.OriginOf(t.Plan.Shown)
 	base := t.approval.Base
-	then, err := t.Site.PlannedCommit(ctx, t.Number, base, t.approval.Head)
+	then, err := t.Client.PlannedCommit(ctx, t.Number, base, t.approval.Head)
 	if err != nil || then == "" {
 		return err
 	}
@@ -64,7 +64,7 @@ func (t *tracer) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t.nowCommit, err = t.Site.PlannedCommit(ctx, t.Number, origin.Base, origin.Head)
+	t.nowCommit, err = t.Client.PlannedCommit(ctx, t.Number, origin.Base, origin.Head)
 	if err != nil || t.nowCommit == "" {
 		return err
 	}
@@ -75,7 +75,7 @@ func (t *tracer) load(ctx context.Context) error {
 	if reached, err := t.walk(ctx, base, origin.Base); err != nil || !reached {
 		return err
 	}
-	t.replayedCommit, t.conflicts, err = t.Site.Clone.DraftReplay(ctx, base, then, origin.Base)
+	t.replayedCommit, t.conflicts, err = t.Client.Clone.DraftReplay(ctx, base, then, origin.Base)
 	if err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (t *tracer) load(ctx context.Context) error {
 
 // walk sets t.since to the merges and pushes from base to tip. reached is false if base is not on tip's mainline.
 func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err error) {
-	line, err := repository.MainlineOf(t.Site, t.snap, t.Policy.Env.Name, t.Project).Walk(ctx, tip, git.Walk{Stop: base})
+	line, err := repository.MainlineOf(t.Client, t.snap, t.Policy.Env.Name, t.Project).Walk(ctx, tip, git.Walk{Stop: base})
 	if err != nil {
 		return false, err
 	}

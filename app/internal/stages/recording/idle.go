@@ -27,10 +27,10 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 	if len(members) == 0 {
 		return nil
 	}
-	if files, err := history.LayoutEdits(ctx, r.in.Site.Clone, m.Base, m.Commit); err != nil || len(files) == 0 {
+	if files, err := history.LayoutEdits(ctx, r.in.Client.Clone, m.Base, m.Commit); err != nil || len(files) == 0 {
 		return err
 	}
-	revs := planning.NewRevisions(r.Stage, r.in.Site, r.policy.Env, m.Project, plan.Shown)
+	revs := planning.NewRevisions(r.Stage, r.in.Client, r.policy.Env, m.Project, plan.Shown)
 	before, beforeErr := revs.At(ctx, m.Base)
 	after, afterErr := revs.At(ctx, m.Commit)
 	if err := errors.Join(beforeErr, afterErr); err != nil {
@@ -51,9 +51,9 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 
 // RepairRule returns the review rule for approving the replacement of a resource. The user who asked for it counts as
 // the author.
-func RepairRule(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, projectName string, r record.Repair) (_ *gate.ReviewRule, err error) {
+func RepairRule(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, projectName string, r record.Repair) (_ *gate.ReviewRule, err error) {
 	rule := applygates.AuthorsRule([]string{r.By})
-	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(projectName), r.Env).Unreviewed(ctx, site, nil)
+	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(projectName), r.Env).Unreviewed(ctx, client, nil)
 	return rule, err
 }
 

@@ -28,7 +28,7 @@ func (q PullQuestion) records(snap *ledger.Snapshot) history.Records {
 
 // base returns the earlier merges that are not applied yet, and whose changes the pull request's plan therefore includes.
 func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstate.Span, error) {
-	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), applygates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
+	return q.records(snap).Below(ctx, q.Client, planning.OriginOf(q.Plan.Shown), applygates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
 }
 
 // includedMerges are the earlier merges whose code a pull request's plan would run besides its own.
@@ -67,7 +67,7 @@ func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.S
 // atGates returns the approvals at the gates of the commits below the question's plan.
 func (q PullQuestion) atGates(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (rootstate.Quorum, error) {
 	scope := applygates.Scope{Span: base, Project: q.Project, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
-	votes, err := history.Approvals{Stage: st, Site: q.Site, Policy: q.Policy, Scope: scope}.Quorum(ctx, snap, nil, cover.Side{})
+	votes, err := history.Approvals{Stage: st, Client: q.Client, Policy: q.Policy, Scope: scope}.Quorum(ctx, snap, nil, cover.Side{})
 	if errors.Is(err, history.ErrNoForge) || errors.Is(err, repository.ErrNoReviews) { // they cannot be checked here
 		return rootstate.Quorum{}, nil
 	}
@@ -132,7 +132,7 @@ func (q PullQuestion) rowOf(ctx context.Context, snap *ledger.Snapshot, m record
 	if m.Approved == nil {
 		return row, nil
 	}
-	v, err := history.CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, m)
+	v, err := history.CheckMerge(ctx, q.Client, snap, q.prefix(), q.Policy, m)
 	if err != nil && !errors.Is(err, history.ErrNoForge) {
 		return row, err
 	}
@@ -175,7 +175,7 @@ func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, 
 func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	running := applygates.Running(q.Plan.Document, origin.Nothing)
-	idle, err := q.records(snap).NotRunBelow(ctx, q.Site, base, origin)
+	idle, err := q.records(snap).NotRunBelow(ctx, q.Client, base, origin)
 	base.Idle = idle
 	left, _ := base.StillUnapproved(atGates, rootstate.Range{}.Unreviewed(idle, running))
 	for _, m := range left {
@@ -242,11 +242,11 @@ func RowOf(m record.Merge, valid bool, why string) report.Merge {
 // PullRule returns the review rule for a new approval of a pull request's plan. It counts as authors
 // those who wrote every unapproved merge that the plan includes, because their approval cannot help.
 func PullRule(ctx context.Context, st *stage.Stage, change engine.Change, base string, q PullQuestion) (*gate.ReviewRule, error) {
-	rule, err := q.Site.ReviewRule(ctx, change, base)
+	rule, err := q.Client.ReviewRule(ctx, change, base)
 	if err != nil {
 		return nil, err
 	}
-	snap, err := q.Site.Snapshot(ctx)
+	snap, err := q.Client.Snapshot(ctx)
 	if err != nil {
 		return rule, err
 	}

@@ -43,7 +43,7 @@ const (
 // landings lists what is to be recorded, oldest first: new commits, and unapplied ones whose record is
 // provisional or lacks the pull request that the forge now names.
 func (in RecordInput) landings(ctx context.Context, b repository.Bound, env project.Env) ([]landing, error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,8 +90,8 @@ func (in RecordInput) belowHidden(ctx context.Context, snap *ledger.Snapshot, b 
 		return "", err
 	}
 	for _, c := range line[at:] {
-		older, olderErr := in.Site.Clone.IsAncestor(ctx, c.SHA, base)
-		predates, err := repository.Predates(ctx, in.Site, c.SHA, env.Name)
+		older, olderErr := in.Client.Clone.IsAncestor(ctx, c.SHA, base)
+		predates, err := repository.Predates(ctx, in.Client, c.SHA, env.Name)
 		if err := errors.Join(olderErr, err); err != nil {
 			return "", err
 		}
@@ -129,13 +129,13 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 	for i, commit := range slices.Concat(unlinked, due) {
 		l := landing{commit: commit}
 		isNew := i >= len(unlinked)
-		l.change, l.merged, err = mergedBy(ctx, in.Site, commit.SHA, in.Branch)
+		l.change, l.merged, err = mergedBy(ctx, in.Client, commit.SHA, in.Branch)
 		newTip := isNew && commit.SHA == in.Tip
 		if err == nil && !l.merged && newTip {
-			l.change, l.merged, err = awaitLink(ctx, in.Site, commit.SHA, in.Branch)
+			l.change, l.merged, err = awaitLink(ctx, in.Client, commit.SHA, in.Branch)
 		}
 		if err == nil && l.merged {
-			l.rebased, err = rebasedWith(ctx, in.Site, mainline, l)
+			l.rebased, err = rebasedWith(ctx, in.Client, mainline, l)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("recording %s in %s: %w", commit.SHA, env.Name, err)
@@ -151,7 +151,7 @@ func (in RecordInput) landingsOn(ctx context.Context, b repository.Bound, env pr
 // incomplete lists the unapplied commits whose records may need to be written again, oldest first: provisional ones,
 // those with a late review, and direct pushes that may turn out to have a pull request.
 func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) (_ []git.Commit, provisional map[string]bool, _ error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -168,7 +168,7 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 		}
 		last := records.Base()
 		if last != "" && !slices.Contains(repository.SHAs(line), last) {
-			if overtaken, _ := in.Site.Clone.IsAncestor(ctx, in.Tip, last); overtaken {
+			if overtaken, _ := in.Client.Clone.IsAncestor(ctx, in.Tip, last); overtaken {
 				continue
 			}
 		}
@@ -180,7 +180,7 @@ func (in RecordInput) incomplete(ctx context.Context, b repository.Bound, env pr
 			if m == nil {
 				continue
 			}
-			if m.Direct() && in.Site.Forge != nil {
+			if m.Direct() && in.Client.Forge != nil {
 				direct[c.SHA] = true
 			}
 			provisional[c.SHA] = provisional[c.SHA] || m.Provisional || ReviewedLate(snap, m)
@@ -204,7 +204,7 @@ func IsProvisional(snap *ledger.Snapshot, at repository.StatusPlace, sha string)
 
 // mergedBy finds the pull request whose merge made a commit. Repository, base branch and
 // commit must all match.
-func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
+func mergedBy(ctx context.Context, s *repository.Client, sha, branch string) (engine.Change, bool, error) {
 	if s.Forge == nil {
 		return engine.Change{}, false, nil
 	}
@@ -233,7 +233,7 @@ func mergedBy(ctx context.Context, s *repository.Site, sha, branch string) (engi
 
 // awaitLink asks again which pull request merged a commit. A forge may move the branch before it marks the pull request
 // merged, so it first waits if one is still open.
-func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (engine.Change, bool, error) {
+func awaitLink(ctx context.Context, s *repository.Client, sha, branch string) (engine.Change, bool, error) {
 	if s.Forge == nil {
 		return engine.Change{}, false, nil
 	}
@@ -252,7 +252,7 @@ func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (eng
 
 // rebasedWith finds the earlier commits of a rebase or fast-forward merge. Forges name only
 // the last one, and do not say which method was used.
-func rebasedWith(ctx context.Context, s *repository.Site, mainline repository.Mainline, l landing) ([]git.Commit, error) {
+func rebasedWith(ctx context.Context, s *repository.Client, mainline repository.Mainline, l landing) ([]git.Commit, error) {
 	if len(l.commit.Parents) > 1 && l.commit.SHA != l.change.Head {
 		return aboveRestored(ctx, s, mainline, l)
 	}

@@ -58,7 +58,7 @@ func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, fi
 		}
 	}
 	if t.Policy.ReviewRules {
-		m.Authors, err = repository.ResolveAuthors(ctx, t.Site, m)
+		m.Authors, err = repository.ResolveAuthors(ctx, t.Client, m)
 	}
 	votes := since.Approving(*t.votes, applygates.AsIncluded(m), member)
 	if err != nil || len(votes) == 0 {
@@ -96,7 +96,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	} else {
 		// Also rely on it under the earlier commit, so that its approver is checked against that commit's authors too.
 		reliesOn = append(reliesOn, record.Reliance{Commit: change.Merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
-		if planned, _ := t.Site.Clone.IsAncestor(ctx, change.To, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
+		if planned, _ := t.Client.Clone.IsAncestor(ctx, change.To, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
 			return none, nil, nil
 		}
 	}
@@ -137,15 +137,15 @@ func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing,
 
 // pushedLate returns those of files that the merge changed differently than its approved head did.
 func (t *tracer) pushedLate(ctx context.Context, change lineage.Landing, approval gate.Record, files []string) ([]string, error) {
-	planned, err := t.Site.PlannedCommit(ctx, *change.Merge.PR, approval.Base, approval.Head)
+	planned, err := t.Client.PlannedCommit(ctx, *change.Merge.PR, approval.Base, approval.Head)
 	if err != nil || planned == "" {
 		return files, err
 	}
-	replayed, conflicts, err := t.Site.Clone.DraftReplay(ctx, approval.Base, planned, change.From)
+	replayed, conflicts, err := t.Client.Clone.DraftReplay(ctx, approval.Base, planned, change.From)
 	if err != nil {
 		return files, err
 	}
-	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.To)
+	differing, err := t.Client.Clone.ChangedFiles(ctx, replayed, change.To)
 	differing = append(differing, conflicts...)
 	return lists.Among(files, differing), err
 }
@@ -158,7 +158,7 @@ func (t *tracer) vouches(ctx context.Context, r record.Reliance, commit, member 
 		}
 	}
 	if _, known := t.valid[r]; !known {
-		t.valid[r], err = history.RelianceValid(ctx, t.Stage, t.Site, t.snap, t.prefix(), t.Policy, r)
+		t.valid[r], err = history.RelianceValid(ctx, t.Stage, t.Client, t.snap, t.prefix(), t.Policy, r)
 	}
 	return t.valid[r], err
 }
@@ -166,7 +166,7 @@ func (t *tracer) vouches(ctx context.Context, r record.Reliance, commit, member 
 func (t *tracer) checkMerge(ctx context.Context, m record.Merge) (v gate.Verdict, err error) {
 	v, known := t.merges[m.Commit]
 	if !known {
-		v, err = history.CheckMerge(ctx, t.Site, t.snap, t.prefix(), t.Policy, m)
+		v, err = history.CheckMerge(ctx, t.Client, t.snap, t.prefix(), t.Policy, m)
 		t.merges[m.Commit] = v
 		t.valid[record.Reliance{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}] = v.Open
 	}

@@ -24,15 +24,15 @@ import (
 // SourcesMoved reports whether a plan is outdated by the base branch: merging its head into tip gives its members other
 // sources, or other conflicts than its note lists.
 func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
-	commit, conflicts, err := repository.PlannedMerge(ctx, q.Site, q.Number, tip, head)
+	commit, conflicts, err := repository.PlannedMerge(ctx, q.Client, q.Number, tip, head)
 	if err != nil {
 		return false, err
 	}
-	_, noted, err := repository.PlannedMerge(ctx, q.Site, q.Number, planning.OriginOf(q.Plan.Shown).Base, head)
+	_, noted, err := repository.PlannedMerge(ctx, q.Client, q.Number, planning.OriginOf(q.Plan.Shown).Base, head)
 	if err != nil || !slices.Equal(conflicts, noted) {
 		return err == nil, err
 	}
-	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Project, q.Plan.Shown).At(ctx, commit)
+	now, err := planning.NewRevisions(st, q.Client, q.Policy.Env, q.Project, q.Plan.Shown).At(ctx, commit)
 	then := maps.Clone(q.Plan.Shown.Sources)
 	delete(then, project.RulesMember) // see RulesMoved
 	return !maps.Equal(now.Sources, then), err
@@ -91,7 +91,7 @@ func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, en
 		return applies, err
 	}
 	// The clone may lack the attempted commit. Its partial applies can still be read from the ledger.
-	line, _ := repository.MainlineOf(q.Site, snap, name, q.Project).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
+	line, _ := repository.MainlineOf(q.Client, snap, name, q.Project).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
 	for _, commit := range lists.Union(repository.SHAs(line), []string{env.Attempt.Commit}) {
 		parts, err := repository.ReadParts(snap, q.prefix(), name, commit)
 		if err != nil {

@@ -29,11 +29,11 @@ func TestAPartialApplyIsFoundAfterALaterAttempt(t *testing.T) {
 		record.PartPath("", "prod", commits[2], 1): part.JSON(),
 		record.AttemptPath("", "prod"):             record.Attempt{Env: "prod", Base: commits[1], Commit: commits[3], Token: "0123456789abcdef", StartedAt: after}.JSON(),
 	}})
-	site := stagetest.NewSite(t, remote)
-	stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
-	snap, err := site.Snapshot(t.Context())
+	client := stagetest.NewClient(t, remote)
+	stagetest.Must(t, client.FetchBranch(t.Context(), "main"))
+	snap, err := client.Snapshot(t.Context())
 	stagetest.Must(t, err)
-	q := PullQuestion{Site: site, Policy: guards.Policy{Env: project.Env{Name: "prod"}}}
+	q := PullQuestion{Client: client, Policy: guards.Policy{Env: project.Env{Name: "prod"}}}
 	env, err := repository.ReadEnv(snap, "", "prod")
 	stagetest.Must(t, err)
 	applies, err := appliesSince(t.Context(), snap, q, env, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC))

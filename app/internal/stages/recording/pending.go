@@ -21,11 +21,11 @@ func (in RecordInput) Unrecorded(ctx context.Context, b repository.Bound, env pr
 }
 
 func (in RecordInput) mainline(b repository.Bound, env project.Env) repository.Mainline {
-	return repository.MainlineOf(in.Site, nil, env.Name, repository.ProjectsOf(b)...)
+	return repository.MainlineOf(in.Client, nil, env.Name, repository.ProjectsOf(b)...)
 }
 
 func (in RecordInput) unrecorded(ctx context.Context, b repository.Bound, env project.Env, mainline repository.Mainline) ([]git.Commit, error) {
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, er
 // Since, whichever is older, or from the oldest merge of a pull request that has a gate. The first apply
 // starts where the records do, so it would lose a merge that is left out here.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
-	previous, err := repository.LastGreen(ctx, in.Site, line[1:])
+	previous, err := repository.LastGreen(ctx, in.Client, line[1:])
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b re
 	}
 	count := newest
 	for i := newest; i < len(line) && len(gates) > 0 && line[i].Parent != ""; i++ {
-		change, merged, err := mergedBy(ctx, in.Site, line[i].SHA, in.Branch)
+		change, merged, err := mergedBy(ctx, in.Client, line[i].SHA, in.Branch)
 		if err != nil {
 			return nil, err
 		}

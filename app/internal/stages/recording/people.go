@@ -13,8 +13,8 @@ import (
 
 // readPeople reads the authors, and the reviewers if the review rule holds before or after the commit.
 func (r *recording) readPeople(ctx context.Context, reviewed bool) error {
-	site := r.in.Site
-	if reviewed && site.Forge == nil {
+	client := r.in.Client
+	if reviewed && client.Forge == nil {
 		return repository.ErrNoReviews
 	}
 	var err error
@@ -26,24 +26,24 @@ func (r *recording) readPeople(ctx context.Context, reviewed bool) error {
 	if err != nil || !reviewed {
 		return err
 	}
-	r.accounts, err = repository.FindAccounts(ctx, site, r.accounts, r.authors)
+	r.accounts, err = repository.FindAccounts(ctx, client, r.accounts, r.authors)
 	return err
 }
 
 func (r *recording) readPullPeople(ctx context.Context, reviewed bool) (err error) {
-	site := r.in.Site
-	r.authors, err = site.Authors(ctx, r.change, r.base())
+	client := r.in.Client
+	r.authors, err = client.Authors(ctx, r.change, r.base())
 	if err != nil || !reviewed {
 		return err
 	}
-	r.accounts = append(r.accounts, repository.AccountOf(site, r.change.Author))
-	r.rule, err = site.ReviewRule(ctx, r.change, r.base())
-	if err != nil || !repository.IsServer(site) {
+	r.accounts = append(r.accounts, repository.AccountOf(client, r.change.Author))
+	r.rule, err = client.ReviewRule(ctx, r.change, r.base())
+	if err != nil || !repository.IsServer(client) {
 		return err
 	}
 	// A forge marks a pull request merged once any pushed commit contains its head. If that commit has other content too,
 	// its pusher is an author.
-	_, tree, _, err := site.Clone.DraftMerge(ctx, r.base(), r.change.Head)
+	_, tree, _, err := client.Clone.DraftMerge(ctx, r.base(), r.change.Head)
 	if err != nil || tree == r.commit.Tree {
 		return err
 	}
@@ -51,14 +51,14 @@ func (r *recording) readPullPeople(ctx context.Context, reviewed bool) (err erro
 }
 
 func (r *recording) readPushPeople(ctx context.Context) error {
-	site := r.in.Site
-	claimed, err := repository.PushAuthors(ctx, site, r.commit)
+	client := r.in.Client
+	claimed, err := repository.PushAuthors(ctx, client, r.commit)
 	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
 		return err
 	}
 	// Drop unknown addresses: a pushed commit cannot be rewritten, so they would close the gate forever.
 	r.authors = applygates.AuthorsRule(claimed).Authors
-	if !repository.IsServer(site) {
+	if !repository.IsServer(client) {
 		return nil
 	}
 	if err := r.addPusher(ctx); err != nil {
@@ -72,7 +72,7 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 
 // addPusher makes the pusher an author, because git does not verify the addresses in a commit.
 func (r *recording) addPusher(ctx context.Context) error {
-	pusher, err := repository.Pusher(ctx, r.in.Site, r.in.Branch, r.commit.SHA)
+	pusher, err := repository.Pusher(ctx, r.in.Client, r.in.Branch, r.commit.SHA)
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (r *recording) addPusher(ctx context.Context) error {
 		r.addAuthors([]string{cover.UnknownPusher})
 		return nil
 	}
-	account := repository.AccountOf(r.in.Site, pusher)
+	account := repository.AccountOf(r.in.Client, pusher)
 	r.accounts = append(r.accounts, account)
 	r.addAuthors([]string{account.Name})
 	return nil

@@ -34,15 +34,15 @@ func WasPruned(snap *ledger.Snapshot, sha string) (bool, error) {
 
 // PruneGreenTags deletes the green tags that are older than x-bot.greenTagRetention and that no decision needs,
 // after it has listed their commits on the ledger. It returns their number.
-func PruneGreenTags(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) (int, error) {
-	tip, err := site.TipOf(ctx, branch)
+func PruneGreenTags(ctx context.Context, st *stage.Stage, client *repository.Client, branch string) (int, error) {
+	tip, err := client.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	d, err := site.Declaration(ctx, tip)
+	d, err := client.Declaration(ctx, tip)
 	if err != nil && repository.ForUser(err) == nil {
 		return 0, err
 	}
@@ -50,27 +50,27 @@ func PruneGreenTags(ctx context.Context, st *stage.Stage, site *repository.Site,
 		return 0, nil //nolint:nilerr // an invalid declaration has no setting
 	}
 	// Round the cutoff to whole days, so that tags are deleted at most once a day.
-	tags, err := recordPrunable(ctx, st, site, branch, tip, st.Now().Add(-d.GreenTagRetention()).Truncate(24*time.Hour))
+	tags, err := recordPrunable(ctx, st, client, branch, tip, st.Now().Add(-d.GreenTagRetention()).Truncate(24*time.Hour))
 	if err != nil || len(tags) == 0 {
 		return 0, err
 	}
-	if remover, ok := site.Forge.(forges.TagRemover); ok && site.Repo.Instance.Kind == engine.GitLab { // git cannot delete its protected tags
+	if remover, ok := client.Forge.(forges.TagRemover); ok && client.Repo.Instance.Kind == engine.GitLab { // git cannot delete its protected tags
 		for i := 0; i < len(tags) && err == nil; i++ {
-			err = remover.RemoveTag(ctx, site.Repo, tags[i].Name)
+			err = remover.RemoveTag(ctx, client.Repo, tags[i].Name)
 		}
 	} else {
-		err = site.Clone.DeleteTags(ctx, tags)
+		err = client.Clone.DeleteTags(ctx, tags)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("pruning green tags: %w; let chant delete ci/green/* tags, or remove x-bot.greenTagRetention", err)
 	}
-	return len(tags), site.Refetch(ctx, branch)
+	return len(tags), client.Refetch(ctx, branch)
 }
 
-func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site, branch, tip string, before time.Time) (tags []git.TagRef, _ error) {
-	b, boundErr := site.BoundAt(ctx, tip)
-	_, history, historyErr := site.History(ctx, branch)
-	all, err := site.GreenTags(ctx)
+func recordPrunable(ctx context.Context, st *stage.Stage, client *repository.Client, branch, tip string, before time.Time) (tags []git.TagRef, _ error) {
+	b, boundErr := client.BoundAt(ctx, tip)
+	_, history, historyErr := client.History(ctx, branch)
+	all, err := client.GreenTags(ctx)
 	if err := errors.Join(boundErr, historyErr, err); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 		return nil, nil
 	}
 	var commits []string
-	err = repository.Pushed(site.Ledger.Update(ctx, "Pruned green tags", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
+	err = repository.Pushed(client.Ledger.Update(ctx, "Pruned green tags", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		needed, err := neededCommits(snap, b, st.DefaultEnv)
 		commits = green.Prunable(line, all, needed, before)
 		commits = commits[:min(len(commits), pruneBatch)]
@@ -101,7 +101,7 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 	for i, commit := range commits {
 		names[i] = green.GreenPrefix + commit
 	}
-	return site.Clone.Tags(ctx, names...)
+	return client.Clone.Tags(ctx, names...)
 }
 
 // neededCommits returns the commits that the environments last applied or attempted. Without declared environments, any

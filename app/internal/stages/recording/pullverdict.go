@@ -26,7 +26,7 @@ import (
 // PullQuestion asks whether a plan of a pull request, or of its merge, is approved. The note
 // and the merge record both ask it, so they cannot disagree.
 type PullQuestion struct {
-	Site    *repository.Site
+	Client  *repository.Client
 	Policy  guards.Policy
 	Project string
 	Number  int
@@ -70,7 +70,7 @@ func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	v.query = guards.GateQuery(st, q.Policy, project.OpPull(q.Number, q.Project), q.Plan.Document.Digest)
 	origin := planning.OriginOf(q.Plan.Shown)
 	if q.Who != nil {
-		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
+		repository.SetPlanned(q.Who, func() (string, error) { return q.Client.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
 	}
 	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
 	v.facts, err = guards.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan())
@@ -244,7 +244,7 @@ func (q PullQuestion) addsUp(approval gate.Record) bool {
 // sameVars reports whether the approved plan's base declares the environment's current vars.
 func (t *tracer) sameVars(ctx context.Context) bool {
 	env := t.Policy.Env
-	then, err := t.Site.Bound(ctx, t.approval.Base)
+	then, err := t.Client.Bound(ctx, t.approval.Base)
 	return err == nil && slices.ContainsFunc(then.Envs(env.Name), func(e project.Env) bool {
 		return e.Name == env.Name && maps.EqualFunc(e.Vars, env.Vars, digest.Equal)
 	})
@@ -309,7 +309,7 @@ func (q PullQuestion) cannotBeStored(snap *ledger.Snapshot, d digest.Digest) boo
 }
 
 func (v *pullVerdict) uncoveredRows(ctx context.Context, q PullQuestion) (rows []report.Cover) {
-	links := DiffLinks{Site: q.Site}
+	links := DiffLinks{Client: q.Client}
 	for _, name := range slices.Sorted(maps.Keys(v.uncovered)) {
 		u := v.uncovered[name]
 		rows = append(rows, report.Cover{Member: name, Status: report.Uncovered, Code: v.codeOf(name), Reason: u.Reason, Diff: links.To(ctx, u)})

@@ -67,7 +67,7 @@ type CommentReader interface {
 
 // RecordInput is what a branch's merges are recorded from.
 type RecordInput struct {
-	Site   *repository.Site
+	Client *repository.Client
 	Branch string
 	Tip    string // the branch's tip now
 	Plans  PullPlans
@@ -98,10 +98,10 @@ type RecordInput struct {
 // environment and project. It returns the records written, even with an error. After an *Unplanned
 // error, the caller should try again.
 func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merge, error) {
-	if err := in.Site.FetchTip(ctx, in.Branch, in.Tip); err != nil {
+	if err := in.Client.FetchTip(ctx, in.Branch, in.Tip); err != nil {
 		return nil, err
 	}
-	b, err := in.Site.BoundAt(ctx, in.Tip)
+	b, err := in.Client.BoundAt(ctx, in.Tip)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +123,7 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 		}
 		env.Gate = cmp.Or(in.Gate, env.Gate)
 		env.RequireReview = env.RequireReview || in.RequireReview
-		if err := RestartIfRewritten(ctx, st, in.Site, in.Branch, env.Name); err != nil {
+		if err := RestartIfRewritten(ctx, st, in.Client, in.Branch, env.Name); err != nil {
 			return written, err
 		}
 		due, err := in.landings(ctx, b, env)
@@ -165,7 +165,7 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
 // it merged.
 func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p guards.Policy, l landing) (*recording, error) {
-	if p.ReviewRules && in.Site.Forge == nil {
+	if p.ReviewRules && in.Client.Forge == nil {
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
@@ -174,7 +174,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	if err := r.readHold(ctx); err != nil {
 		return nil, err
 	}
-	snap, err := in.Site.Snapshot(ctx)
+	snap, err := in.Client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -183,8 +183,8 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	}
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
-		merged = guards.Under(merged, repository.Enforced(in.Site, p.Env.Name))
-		r.policy, _, err = guards.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
+		merged = guards.Under(merged, repository.Enforced(in.Client, p.Env.Name))
+		r.policy, _, err = guards.WithContents(ctx, in.Client, merged, l.commit.SHA) // as its apply will
 	}
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ type draftRecord struct {
 func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) ([]draftRecord, error) {
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
-	checkout, release, err := repository.Borrow(ctx, r.in.Site, r.commit.SHA, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.Borrow(ctx, r.in.Client, r.commit.SHA, filepath.Join(dir, "tree"))
 	problem := repository.ForUser(err)
 	if err != nil && problem == nil {
 		return nil, err
@@ -301,7 +301,7 @@ func notPlannedDraft(projectName, why string) draftRecord {
 // commit.
 func (r *recording) planProject(ctx context.Context, checkout *repository.Checkout, proj project.Project, changes span, dir string) (draftRecord, error) {
 	if r.merged {
-		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Site.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.ProjectName)
+		stored, found, err := r.in.Plans.PullPlan(ctx, r.in.Client.Repo, r.change.Number, r.change.Head, r.policy.Env.Name, proj.ProjectName)
 		if err != nil {
 			return draftRecord{}, err
 		}
@@ -318,7 +318,7 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 	}
 	started := r.Now()
 	set, err := planning.PlanMembers(ctx, r.Stage, planning.PlanInput{
-		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
+		Client: r.in.Client, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
 		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.ProjectName)), Progress: r.in.Progress,
 	})
 	if problem := repository.ForUser(err); problem != nil {

@@ -25,7 +25,7 @@ type carriers struct {
 func TestUnderTheReviewRuleNothingIsRecordedWithoutAForge(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Dir: t.TempDir(), NewID: func() string { return "1" }}
-	_, err := planCommit(t.Context(), st, RecordInput{Site: &repository.Site{}}, repository.Bound{}, guards.Policy{ReviewRules: true}, landing{})
+	_, err := planCommit(t.Context(), st, RecordInput{Client: &repository.Client{}}, repository.Bound{}, guards.Policy{ReviewRules: true}, landing{})
 	if !errors.Is(err, repository.ErrNoReviews) {
 		t.Errorf("got %v", err)
 	}
@@ -65,7 +65,7 @@ func TestMergedByFindsOnlyThePullRequestThatMadeTheCommit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got, found, err := mergedBy(t.Context(), &repository.Site{Repo: repo, Forge: carriers{changes: tt.changes}}, sha, "main")
+			got, found, err := mergedBy(t.Context(), &repository.Client{Repo: repo, Forge: carriers{changes: tt.changes}}, sha, "main")
 			if err != nil || found != (tt.want != 0) || got.Number != tt.want {
 				t.Errorf("#%d, found %v, %v; want #%d", got.Number, found, err, tt.want)
 			}

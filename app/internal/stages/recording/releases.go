@@ -12,12 +12,12 @@ import (
 )
 
 // Releases returns an environment's releases and the number of unreadable lines.
-func Releases(ctx context.Context, site *repository.Site, projectName, env string) ([]record.Release, int, error) {
+func Releases(ctx context.Context, client *repository.Client, projectName, env string) ([]record.Release, int, error) {
 	path, err := record.ReleasesPath(project.LedgerPrefix(projectName), env)
 	if err != nil {
 		return nil, 0, &repository.Refusal{Message: err.Error()}
 	}
-	snap, err := site.Ledger.Snapshot(ctx)
+	snap, err := client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -30,7 +30,7 @@ func Releases(ctx context.Context, site *repository.Site, projectName, env strin
 }
 
 // AddRelease timestamps and appends a release. It fails unless the write reaches the remote.
-func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, projectName string, r *record.Release) error {
+func AddRelease(ctx context.Context, st *stage.Stage, client *repository.Client, projectName string, r *record.Release) error {
 	path, err := record.ReleasesPath(project.LedgerPrefix(projectName), r.Env)
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, pro
 	if err := r.Check(); err != nil {
 		return err
 	}
-	return repository.Pushed(site.Ledger.Update(ctx, "Release record", func(*ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(client.Ledger.Update(ctx, "Release record", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: path, Content: r.Line(), Append: true}}, nil
 	}))
 }

@@ -37,7 +37,7 @@ func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
 // ownSpan returns the commits between which the pull request was planned. repeats reports that it edits a file that the
 // merge did not change.
 func (r *recording) ownSpan(ctx context.Context) (own span, repeats bool, _ error) {
-	clone := r.in.Site.Clone
+	clone := r.in.Client.Clone
 	fork, err := clone.MergeBase(ctx, r.base(), r.change.Head)
 	if errors.Is(err, git.ErrUnknownRevision) || fork == r.base() {
 		return own, false, nil
@@ -62,7 +62,7 @@ func (r *recording) approvesMore(ctx context.Context, wider, merge draftRecord) 
 	if missesRoot || !addsChange {
 		return false, nil
 	}
-	snap, err := r.in.Site.Snapshot(ctx)
+	snap, err := r.in.Client.Snapshot(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -16,7 +16,7 @@ import (
 
 // aboveRestored returns the pull request's own commits, if the mainline passes through them to reach
 // restored merges. They would otherwise be recorded as direct pushes.
-func aboveRestored(ctx context.Context, s *repository.Site, mainline repository.Mainline, l landing) ([]git.Commit, error) {
+func aboveRestored(ctx context.Context, s *repository.Client, mainline repository.Mainline, l landing) ([]git.Commit, error) {
 	if l.commit.Parent == l.commit.Parents[0] {
 		return nil, nil
 	}
@@ -36,7 +36,7 @@ func (r *recording) addRestoredAuthors(ctx context.Context, snap *ledger.Snapsho
 	if r.merged { // a squash leaves those commits off the branch
 		head = r.change.Head
 	}
-	commits, err := r.in.Site.Clone.Commits(ctx, r.base(), head)
+	commits, err := r.in.Client.Clone.Commits(ctx, r.base(), head)
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger
 	if err != nil || revert.Commit == "" {
 		return nil, err
 	}
-	revs := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Project, q.Plan.Shown)
+	revs := planning.NewRevisions(st, q.Client, q.Policy.Env, q.Project, q.Plan.Shown)
 	now, err := revs.At(ctx, revert.Commit)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (q PullQuestion) asMerged(ctx context.Context, st *stage.Stage, snap *ledge
 		}
 	}
 	m.Reverts, err = q.reverts(ctx, st, snap, base, func() (record.Merge, error) {
-		commit, err := q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head)
+		commit, err := q.Client.PlannedCommit(ctx, q.Number, origin.Base, origin.Head)
 		return record.Merge{Base: origin.Base, Commit: commit}, err
 	})
 	if len(m.Reverts)+len(m.Adopted) > 0 {

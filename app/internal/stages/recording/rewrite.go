@@ -21,7 +21,7 @@ import (
 
 // restart finds out whether a branch has lost a commit that an environment has deployed.
 type restart struct {
-	site        *repository.Site
+	client      *repository.Client
 	branch, env string
 
 	bound   repository.Bound
@@ -32,13 +32,13 @@ type restart struct {
 
 // RestartIfRewritten starts an environment's history again if its branch was rewritten or reset. It does
 // nothing until the branch has a commit that is new to the environment.
-func RestartIfRewritten(ctx context.Context, st *stage.Stage, site *repository.Site, branch, env string) error {
-	r := &restart{site: site, branch: branch, env: env}
+func RestartIfRewritten(ctx context.Context, st *stage.Stage, client *repository.Client, branch, env string) error {
+	r := &restart{client: client, branch: branch, env: env}
 	if err := r.read(ctx); err != nil || r.missing == "" {
 		return err
 	}
 	// The ledger may have been newer than the clone's branch.
-	if err := site.Refetch(ctx, branch); err != nil {
+	if err := client.Refetch(ctx, branch); err != nil {
 		return err
 	}
 	if err := r.read(ctx); err != nil || r.missing == "" {
@@ -52,25 +52,25 @@ func RestartIfRewritten(ctx context.Context, st *stage.Stage, site *repository.S
 		return err
 	}
 	rewrite.Timestamp = gate.Timestamp(st.Now())
-	defer repository.SetSnapshot(site, nil)
-	return repository.Pushed(site.Ledger.Update(ctx, "Rewritten history", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	defer repository.SetSnapshot(client, nil)
+	return repository.Pushed(client.Ledger.Update(ctx, "Rewritten history", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return r.files(snap, rewrite)
 	}))
 }
 
 func (r *restart) read(ctx context.Context) (err error) {
 	r.missing = ""
-	tip, err := r.site.Clone.Resolve(ctx, r.site.BranchRef(r.branch))
+	tip, err := r.client.Clone.Resolve(ctx, r.client.BranchRef(r.branch))
 	if errors.Is(err, git.ErrUnknownRevision) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	r.bound, err = r.site.Bound(ctx, tip)
+	r.bound, err = r.client.Bound(ctx, tip)
 	if err != nil || r.bound.Green == nil {
 		return err
 	}
-	r.snap, err = r.site.Snapshot(ctx)
+	r.snap, err = r.client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (r *restart) read(ctx context.Context) (err error) {
 }
 
 func (r *restart) mainline() repository.Mainline {
-	return repository.MainlineOf(r.site, r.snap, r.env, repository.ProjectsOf(r.bound)...)
+	return repository.MainlineOf(r.client, r.snap, r.env, repository.ProjectsOf(r.bound)...)
 }
 
 // records returns the environment's records in each project.
@@ -101,10 +101,10 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 	if !hasEnv(r.bound.Declaration, r.branch, r.env) {
 		return false, nil
 	}
-	if r.site.DefaultBranch == "" || r.site.DefaultBranch == r.branch {
+	if r.client.DefaultBranch == "" || r.client.DefaultBranch == r.branch {
 		return true, nil
 	}
-	b, _, err := r.site.BoundNow(ctx, r.site.DefaultBranch)
+	b, _, err := r.client.BoundNow(ctx, r.client.DefaultBranch)
 	if errors.Is(err, repository.ErrGone) {
 		return true, nil
 	}
@@ -119,7 +119,7 @@ func (r *restart) deploysBranch(ctx context.Context) (bool, error) {
 // After a reset there may be none, and the oldest new merge takes its place.
 func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found bool, _ error) {
 	rewrite := record.Rewrite{Env: r.env, Replaced: r.missing}
-	shared, _ := r.site.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
+	shared, _ := r.client.Clone.MergeBase(ctx, r.missing, r.line[0].SHA) // none if the clone lacks the commit
 	for i := 0; i < min(len(r.line), repository.FirstContact); {
 		l := landing{commit: r.line[i]}
 		known, err := r.knows(l.commit.SHA)
@@ -130,9 +130,9 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 			rewrite.Pushed = l.commit.SHA
 			return rewrite, found, nil
 		}
-		l.change, l.merged, err = mergedBy(ctx, r.site, l.commit.SHA, r.branch)
+		l.change, l.merged, err = mergedBy(ctx, r.client, l.commit.SHA, r.branch)
 		if err == nil && l.merged {
-			l.rebased, err = rebasedWith(ctx, r.site, r.mainline(), l)
+			l.rebased, err = rebasedWith(ctx, r.client, r.mainline(), l)
 		}
 		rewrite.Commit = l.commit.SHA
 		rewrite.Base = l.base()
@@ -226,7 +226,7 @@ func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, review
 	if r.rewrite.Pushed == "" || !reviewed {
 		return nil
 	}
-	authors, err := r.in.Site.CommitAuthors(ctx, r.rewrite.Pushed)
+	authors, err := r.in.Client.CommitAuthors(ctx, r.rewrite.Pushed)
 	r.authors = lists.Union(r.authors, applygates.AuthorsRule(authors).Authors)
 	if errors.Is(err, forges.ErrNotSupported) {
 		return nil

@@ -19,12 +19,12 @@ import (
 // the base's other settings.
 func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip guards.Policy) (guards.Policy, error) {
 	p := tip
-	site := r.in.Site
+	client := r.in.Client
 	if r.rewrite != nil { // its base may never have been the branch's tip
 		p.Env.DeclaredAt = r.commit.SHA
 		return p, nil
 	}
-	d, err := site.Declaration(ctx, r.base())
+	d, err := client.Declaration(ctx, r.base())
 	if err != nil && repository.ForUser(err) == nil {
 		return p, err
 	}
@@ -45,11 +45,11 @@ func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gu
 
 // underReview reports whether the review rule holds for any project before the commit.
 func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, error) {
-	snap, err := r.in.Site.Snapshot(ctx)
+	snap, err := r.in.Client.Snapshot(ctx)
 	p := r.policy
 	for _, projectName := range repository.ProjectsOf(b) {
 		if err == nil {
-			p, err = guards.InForce(ctx, r.in.Site, snap, p, projectName)
+			p, err = guards.InForce(ctx, r.in.Client, snap, p, projectName)
 		}
 	}
 	return p.ReviewRules, err
@@ -58,7 +58,7 @@ func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, 
 // questionInForce is question, tightened with the earlier approval settings that still hold.
 func (r *recording) questionInForce(ctx context.Context, snap *ledger.Snapshot, d draftRecord) (_ PullQuestion, err error) {
 	own := *r
-	own.policy, err = guards.InForce(ctx, r.in.Site, snap, r.policy, d.projectName)
+	own.policy, err = guards.InForce(ctx, r.in.Client, snap, r.policy, d.projectName)
 	return own.question(d), err
 }
 
@@ -70,7 +70,7 @@ func (r *recording) rulesWaivedBy(ctx context.Context, v pullVerdict) ([]string,
 		return nil, nil
 	}
 	if v.query.Rule.Signed() {
-		commented, err := repository.ReadCommented(ctx, r.in.Site, r.change.Number)
+		commented, err := repository.ReadCommented(ctx, r.in.Client, r.change.Number)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,7 @@ func approvesRules(m record.Merge) bool {
 // approve a change to them. For the branch's tip, it also returns the ledger files that store those settings and its
 // own.
 func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (held []string, stored []ledger.File, _ error) {
-	rules, err := repository.ReadRules(ctx, r.in.Site, snap, r.policy.Env, m.Project)
+	rules, err := repository.ReadRules(ctx, r.in.Client, snap, r.policy.Env, m.Project)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -102,7 +102,7 @@ func (r *recording) heldRules(ctx context.Context, snap *ledger.Snapshot, m reco
 }
 
 func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, m record.Merge, rules repository.Rules, merged project.RuleSet) ([]string, error) {
-	if err := planning.ReadInputs(ctx, r.Stage, r.in.Site, r.policy.Env, m.Project, rules.Rulebook, merged); err != nil {
+	if err := planning.ReadInputs(ctx, r.Stage, r.in.Client, r.policy.Env, m.Project, rules.Rulebook, merged); err != nil {
 		return nil, err
 	}
 	_, held := rules.Changes(merged)
@@ -118,14 +118,14 @@ func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, 
 
 // RulesMoved reports whether a plan was checked against other policies and owner rules than the environment has now.
 func RulesMoved(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (bool, error) {
-	rules, err := repository.ReadRules(ctx, q.Site, snap, q.Policy.Env, q.Project)
+	rules, err := repository.ReadRules(ctx, q.Client, snap, q.Policy.Env, q.Project)
 	return err == nil && rules.Key() != planning.OriginOf(q.Plan.Shown).Rules, err
 }
 
 // sameRules reports whether a pull request's plan was checked against the current policies and owner rules. It is false
 // after an error, which planning again will report.
 func (r *recording) sameRules(ctx context.Context, projectName string, plan StoredPlan) bool {
-	snap, err := r.in.Site.Snapshot(ctx)
+	snap, err := r.in.Client.Snapshot(ctx)
 	if err != nil {
 		return false
 	}

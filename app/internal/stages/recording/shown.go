@@ -16,7 +16,7 @@ import (
 )
 
 // PlansShown returns the plans that a pull request's note has shown, and then the one it is about to.
-func PlansShown(ctx context.Context, s *repository.Site, number int, plan planning.PullPlan) ([]note.ShownPlan, error) {
+func PlansShown(ctx context.Context, s *repository.Client, number int, plan planning.PullPlan) ([]note.ShownPlan, error) {
 	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 
 // ShownAmong returns the plans that chant's note has shown. After a switch between separate and combined notes there
 // may be one of each, and the newer one counts.
-func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, projectName string) ([]note.ShownPlan, error) {
+func ShownAmong(ctx context.Context, s *repository.Client, comments []forges.Comment, env, projectName string) ([]note.ShownPlan, error) {
 	own, ownErr := NoteAmong(ctx, s, comments, env, projectName)
 	combined, err := OnlyWith(ctx, s, comments, note.PullMarker)
 	if err := errors.Join(ownErr, err); err != nil {
@@ -63,12 +63,12 @@ func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comme
 }
 
 // NoteAmong returns chant's separate note for an environment, or the zero Comment unless there is exactly one.
-func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, projectName string) (forges.Comment, error) {
+func NoteAmong(ctx context.Context, s *repository.Client, comments []forges.Comment, env, projectName string) (forges.Comment, error) {
 	return OnlyWith(ctx, s, comments, project.NoteMarker(env, projectName))
 }
 
 // OnlyWith returns the comment with a marker, or the zero Comment unless exactly one trusted comment has it.
-func OnlyWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) (forges.Comment, error) {
+func OnlyWith(ctx context.Context, s *repository.Client, comments []forges.Comment, marker string) (forges.Comment, error) {
 	notes, err := TrustedWith(ctx, s, comments, marker)
 	if len(notes) != 1 {
 		return forges.Comment{}, err
@@ -77,7 +77,7 @@ func OnlyWith(ctx context.Context, s *repository.Site, comments []forges.Comment
 }
 
 // TrustedWith returns the comments that start with marker, from bots and people with write permission.
-func TrustedWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) ([]forges.Comment, error) {
+func TrustedWith(ctx context.Context, s *repository.Client, comments []forges.Comment, marker string) ([]forges.Comment, error) {
 	var found []forges.Comment
 	for _, c := range comments {
 		if !strings.HasPrefix(c.Body, marker) {

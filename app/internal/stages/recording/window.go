@@ -18,7 +18,7 @@ const maxWaiting = 50
 // window, and those after the newest green commit. A fast-forward merge keeps a commit's date, so
 // the date does not say how long it has been on the branch.
 func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []green.Tag, error) {
-	_, line, err := in.Site.History(ctx, in.Green.Branch)
+	_, line, err := in.Client.History(ctx, in.Green.Branch)
 	if err != nil {
 		return nil, nil, fmt.Errorf("branch %s of ci.green: %w", in.Green.Branch, err)
 	}
@@ -36,7 +36,7 @@ func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []g
 		waitingTip := waiting && i == 0
 		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waitingTip
 		if !due && waiting { // history from before the declaration waits for nothing
-			d, err := in.Site.Declaration(ctx, c.SHA)
+			d, err := in.Client.Declaration(ctx, c.SHA)
 			if err != nil && repository.ForUser(err) == nil {
 				return nil, nil, err
 			}
@@ -53,7 +53,7 @@ func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []g
 // tagged before since. Below that, only commits within one more window can have been tagged later.
 func (in TagInput) recentTags(ctx context.Context, line []git.Commit, since time.Time) ([]green.Tag, error) {
 	depth := 0
-	tags, err := repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {
+	tags, err := repository.TagsUntil(ctx, in.Client, line, func(commits []string, tags []green.Tag) bool {
 		depth = len(commits)
 		isGreen := green.Count(tags, commits).Green
 		return slices.ContainsFunc(tags, func(t green.Tag) bool {
@@ -71,6 +71,6 @@ func (in TagInput) recentTags(ctx context.Context, line []git.Commit, since time
 			recent = append(recent, c.SHA)
 		}
 	}
-	below, err := repository.TagsOf(ctx, in.Site, recent...)
+	below, err := repository.TagsOf(ctx, in.Client, recent...)
 	return append(tags, below...), err
 }

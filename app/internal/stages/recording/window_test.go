@@ -27,8 +27,8 @@ func TestAnOldCommitWithARecentDateMakesNoOtherTagsRead(t *testing.T) {
 		tag := green.Due(project.Green{OnMerge: true}, line[i].SHA, "main", nil, green.Verdict{State: green.Pass}, longAgo)
 		gittest.Run(t, remote, "tag", "-m", tag.Message, tag.Name, tag.Commit)
 	}
-	in := TagInput{Site: stagetest.NewSite(t, remote), Green: project.Green{Window: time.Hour}}
-	stagetest.Must(t, in.Site.FetchBranch(t.Context(), "main"))
+	in := TagInput{Client: stagetest.NewClient(t, remote), Green: project.Green{Window: time.Hour}}
+	stagetest.Must(t, in.Client.FetchBranch(t.Context(), "main"))
 	tags, err := in.recentTags(t.Context(), line, since)
 	if err != nil || len(tags) != 2 || tags[0].Commit != line[0].SHA || tags[1].Commit != line[99].SHA {
 		t.Errorf("got %v, %v; want the tags of the newest and the oldest commit", tags, err)

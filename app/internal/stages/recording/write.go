@@ -24,7 +24,7 @@ import (
 // write.
 func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 	var out []record.Merge
-	written, err := r.in.Site.Ledger.UpdateFetched(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	written, err := r.in.Client.Ledger.UpdateFetched(ctx, "Merge record", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		out = nil
 		var files []ledger.File
 		for _, d := range r.drafts {
@@ -104,7 +104,7 @@ func withoutPlan(m record.Merge, supplied bool) record.Merge {
 // asStored replaces each record whose approval did not reach the ledger, because the forge refused its plan, with the
 // stored one.
 func (r *recording) asStored(ctx context.Context, records []record.Merge) ([]record.Merge, error) {
-	snap, err := r.in.Site.Ledger.Offline(ctx)
+	snap, err := r.in.Client.Ledger.Offline(ctx)
 	for i := 0; i < len(records) && err == nil; i++ {
 		var stored *record.Merge
 		stored, err = repository.ReadMerge(snap, project.LedgerPrefix(records[i].Project), records[i].Env, records[i].Commit)
@@ -147,8 +147,8 @@ func (r *recording) question(d draftRecord) PullQuestion {
 		rule = nil
 	}
 	return PullQuestion{
-		Site: r.in.Site, Policy: r.policy, Project: d.projectName, Number: r.change.Number,
-		Plan: d.plan, Who: r.in.Site.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
+		Client: r.in.Client, Policy: r.policy, Project: d.projectName, Number: r.change.Number,
+		Plan: d.plan, Who: r.in.Client.Approvers(r.policy.Env, rule), reproduced: d.reproduced, partly: r.policy.Env.ByRoot,
 	}
 }
 
@@ -170,7 +170,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.PR = &r.change.Number
 	m.Op = project.OpPull(r.change.Number, d.projectName)
 	if login := r.change.MergedBy.Login; login != "" {
-		m.MergedBy = r.in.Site.Repo.Instance.Principal(login)
+		m.MergedBy = r.in.Client.Repo.Instance.Principal(login)
 	}
 	if d.plan.Document == nil {
 		return m, nil, nil
@@ -243,8 +243,8 @@ func (q PullQuestion) partlyApproved(snap *ledger.Snapshot, partial []gate.Recor
 // reproduce plans the approved head again, if its approval stored no plan and the merge has
 // another one.
 func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, error) {
-	site := r.in.Site
-	snap, err := site.Snapshot(ctx)
+	client := r.in.Client
+	snap, err := client.Snapshot(ctx)
 	if err != nil || !r.merged || d.plan.Document == nil {
 		return StoredPlan{}, err
 	}
@@ -262,13 +262,13 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 	if side, stored, err := t.approvedPlan(ctx); err != nil || stored || side.Sources != nil {
 		return StoredPlan{}, err
 	}
-	if onBranch, _ := site.Clone.IsAncestor(ctx, v.Basis.Base, r.base()); !onBranch {
+	if onBranch, _ := client.Clone.IsAncestor(ctx, v.Basis.Base, r.base()); !onBranch {
 		return StoredPlan{}, nil
 	}
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
 	plans, _, err := planning.PlanPull(ctx, r.Stage, planning.PullInput{
-		Site: site, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
+		Client: client, Head: v.Basis.Head, BaseTip: v.Basis.Base, BaseBranch: r.in.Branch, Number: r.change.Number,
 		Env: r.policy.Env.Name, Project: d.projectName, RootOnly: true, Dir: dir, Progress: r.in.Progress,
 	})
 	if err != nil || len(plans) == 0 || plans[0].Set == nil {

@@ -42,7 +42,7 @@ func memoOf(u engine.UnendedGroup) (memo Memo, err error) {
 // apply starts until they have their states, and stores memo in the journal.
 func Track(ctx context.Context, session *planning.Session, memo Memo, token string, t *engine.GroupTarget) (err error) {
 	in, g := session.Input(), memo.Plan
-	at := guards.StateLocksOf(session.Stage, in.Site, in.Project.ProjectName, in.Env.Name)
+	at := guards.StateLocksOf(session.Stage, in.Client, in.Project.ProjectName, in.Env.Name)
 	ctx = context.WithoutCancel(ctx)
 	t.Begun = func(journal string) error {
 		machine, err := os.Hostname()

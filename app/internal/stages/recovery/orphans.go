@@ -33,9 +33,9 @@ func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 
 // RecoverOrphans recovers an environment's local journals without a run. It returns *lease.Held if
 // the environment is busy.
-func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site, left LeftGroup, dir string) error {
-	return st.WithLease(ctx, site, left.Env, left.Project, func(*lease.Lease) error {
-		declaration, err := site.Declaration(ctx, left.commit)
+func RecoverOrphans(ctx context.Context, st *stage.Stage, client *repository.Client, left LeftGroup, dir string) error {
+	return st.WithLease(ctx, client, left.Env, left.Project, func(*lease.Lease) error {
+		declaration, err := client.Declaration(ctx, left.commit)
 		if err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if err != nil {
 			return err
 		}
-		session, err := planning.SessionAt(ctx, st, left.commit, left.Project, "tree", planning.PlanInput{Site: site, Env: policy.Env, RunDir: dir})
+		session, err := planning.SessionAt(ctx, st, left.commit, left.Project, "tree", planning.PlanInput{Client: client, Env: policy.Env, RunDir: dir})
 		if err != nil {
 			return err
 		}

@@ -62,7 +62,7 @@ func (r Recovery) DiscardUnlocked(ctx context.Context) error {
 
 func (r Recovery) start(ctx context.Context) (*recoverer, error) {
 	e := &recoverer{Recovery: r, Stage: r.Session.Stage, in: r.Session.Input(), locked: guards.Locked{}}
-	driver, err := e.TerraformDriver(ctx, e.in.Site.Repo, e.in.Env.Name, e.in.Project, stage.ForApply)
+	driver, err := e.TerraformDriver(ctx, e.in.Client.Repo, e.in.Env.Name, e.in.Project, stage.ForApply)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (r Recovery) start(ctx context.Context) (*recoverer, error) {
 }
 
 func (e *recoverer) at() guards.StateLocks {
-	return guards.StateLocksOf(e.Stage, e.in.Site, e.in.Project.ProjectName, e.in.Env.Name)
+	return guards.StateLocksOf(e.Stage, e.in.Client, e.in.Project.ProjectName, e.in.Env.Name)
 }
 
 func (e *recoverer) recoverAll(ctx context.Context, run string) (guards.Locked, error) {
@@ -200,7 +200,7 @@ func (e *recoverer) reopen(ctx context.Context, memo Memo) (*planning.Session, e
 	if e.Reopen != nil {
 		return e.Reopen(ctx, memo)
 	}
-	return planning.SessionAt(ctx, e.Stage, memo.Commit, memo.Project, "group-"+e.NewID(), planning.PlanInput{Site: e.in.Site, Env: e.in.Env, RunDir: e.in.RunDir})
+	return planning.SessionAt(ctx, e.Stage, memo.Commit, memo.Project, "group-"+e.NewID(), planning.PlanInput{Client: e.in.Client, Env: e.in.Env, RunDir: e.in.RunDir})
 }
 
 // recoverGroup recovers one group, in a checkout of the commit that was applied.

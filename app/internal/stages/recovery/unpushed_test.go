@@ -35,10 +35,10 @@ func (k *keeping) Keeps(id string) (bool, error) {
 // The lock lasts until the state is pushed or the root is unlocked.
 func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	t.Parallel()
-	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
+	client, ctx := stagetest.NewClient(t, gittest.Bare(t)), t.Context()
 	st := &stage.Stage{Now: time.Now}
-	in := planning.PlanInput{Site: site, Checkout: &repository.Checkout{Commit: strings.Repeat("c", 40)}, Env: project.Env{Name: "prod"}}
-	marks := guards.StateLocksOf(st, site, "", "prod").UnpushedStates(in.Checkout.Commit)
+	in := planning.PlanInput{Client: client, Checkout: &repository.Checkout{Commit: strings.Repeat("c", 40)}, Env: project.Env{Name: "prod"}}
+	marks := guards.StateLocksOf(st, client, "", "prod").UnpushedStates(in.Checkout.Commit)
 	state := engine.UnpushedState{ID: "0123456789ab", Member: "net", File: "/locks/kept/one"}
 	for range 2 { // locking is idempotent
 		if err := marks.Keep(ctx, state); err != nil {
@@ -83,7 +83,7 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	if err := marks.Keep(ctx, state); err != nil {
 		t.Fatal(err)
 	}
-	at := guards.StateLocksOf(st, site, "", "prod")
+	at := guards.StateLocksOf(st, client, "", "prod")
 	if err := at.Update(ctx, "Unlocked", func(g *record.Groups) bool { return g.Release(state.ID, "github:alice", "now", "") }); err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 		t.Errorf("it is released, and %v waits, %v", none, err)
 	}
 
-	_, err = site.Ledger.Update(ctx, "Break it", func(*ledger.Snapshot) ([]ledger.File, error) {
+	_, err = client.Ledger.Update(ctx, "Break it", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: record.GroupsPath("", "prod"), Content: []byte("{}")}}, nil
 	})
 	if err != nil {

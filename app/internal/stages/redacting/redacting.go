@@ -22,7 +22,7 @@ import (
 
 // Input is one redaction.
 type Input struct {
-	Site        *repository.Site
+	Client      *repository.Client
 	Declaration *project.Declaration
 	Values      []string
 	By, Reason  string
@@ -44,7 +44,7 @@ func (r Result) Found() bool { return len(r.Record.Files)+r.Texts > 0 }
 
 // Run rewrites the ledger without the values, and records that. The caller then accepts the new ledger.
 func Run(ctx context.Context, in Input) (Result, error) {
-	snap, err := in.Site.Ledger.Snapshot(ctx)
+	snap, err := in.Client.Ledger.Snapshot(ctx)
 	if err != nil || snap.Tip() == "" {
 		return Result{}, err
 	}
@@ -58,9 +58,9 @@ func Run(ctx context.Context, in Input) (Result, error) {
 		return Result{}, repository.Refusef("--reason or --approver contains a value, and both are stored; reword it")
 	}
 	id := in.Declaration.Identity
-	w.earlier = slices.DeleteFunc(earlier, func(e Record) bool { return NeedsSignature(id) && !SignedByListed(ctx, in.Site, e, in.Declaration) })
+	w.earlier = slices.DeleteFunc(earlier, func(e Record) bool { return NeedsSignature(id) && !SignedByListed(ctx, in.Client, e, in.Declaration) })
 	var result Result
-	err = in.Site.Ledger.Redact(ctx, snap, w, func() (ledger.File, error) {
+	err = in.Client.Ledger.Redact(ctx, snap, w, func() (ledger.File, error) {
 		r.Files, r.Plans, r.Findings = append([]string{}, slices.Sorted(maps.Keys(w.files))...), w.plans, w.findings
 		if result = (Result{Record: r, Texts: w.texts}); in.DryRun || !result.Found() {
 			return ledger.File{}, nil
@@ -74,7 +74,7 @@ func Run(ctx context.Context, in Input) (Result, error) {
 }
 
 // SignedByListed reports whether a record's key is listed for its author, now or in the earlier commit that it names.
-func SignedByListed(ctx context.Context, site *repository.Site, r Record, current *project.Declaration) bool {
+func SignedByListed(ctx context.Context, client *repository.Client, r Record, current *project.Declaration) bool {
 	if r.SignedFor(current.Identity) {
 		return true
 	}
@@ -82,11 +82,11 @@ func SignedByListed(ctx context.Context, site *repository.Site, r Record, curren
 		return false
 	}
 	// Only the first-parent line was ever in force. A merged branch may have listed any key.
-	line, err := site.Clone.FirstParents(ctx, current.Commit, git.Walk{})
+	line, err := client.Clone.FirstParents(ctx, current.Commit, git.Walk{})
 	if err != nil || repository.IndexOf(line, r.Commit) < 0 {
 		return false
 	}
-	then, err := site.Declaration(ctx, r.Commit)
+	then, err := client.Declaration(ctx, r.Commit)
 	return err == nil && r.SignedFor(then.Identity)
 }
 

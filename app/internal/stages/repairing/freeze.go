@@ -45,7 +45,7 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 	for _, p := range e.storesOf(roots) {
 		act.Members = lists.Among(roots, namesOf(known[p]))
 		var before, after []record.Hold
-		if err := repository.EditHolds(ctx, e.site, message, project.LedgerPrefix(p), e.Name, func(env *rootstate.Env) {
+		if err := repository.EditHolds(ctx, e.client, message, project.LedgerPrefix(p), e.Name, func(env *rootstate.Env) {
 			if before = env.Holds.Freezes(); len(roots) == 0 || len(act.Members) > 0 {
 				overruled = env.Act(act, known[p]) || overruled
 			}
@@ -109,7 +109,7 @@ func (e Env) declared(ctx context.Context, projectName string) ([]rootstate.Iden
 
 // frozen returns the roots that a freeze names, so that one can be unfrozen after it was deleted.
 func (e Env) frozen(ctx context.Context, projectName string) (roots []rootstate.Identity, _ error) {
-	snap, err := e.site.Snapshot(ctx)
+	snap, err := e.client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -125,13 +125,13 @@ func (e Env) frozen(ctx context.Context, projectName string) (roots []rootstate.
 // deployed returns the roots of the commits that the environment has deployed or started to, which include
 // those that wait to be destroyed or renamed.
 func (e Env) deployed(ctx context.Context, projectName string) (roots []rootstate.Identity, _ error) {
-	env, err := repository.EnvOf(ctx, e.site, projectName, e.Name)
+	env, err := repository.EnvOf(ctx, e.client, projectName, e.Name)
 	if err != nil {
 		return nil, err
 	}
 	if env.Base() == "" { // the first apply has yet to choose its base
-		snap, snapErr := e.site.Snapshot(ctx)
-		line, lineErr := repository.MainlineOf(e.site, snap, e.Name, projectName).Walk(ctx, e.tip, git.Walk{})
+		snap, snapErr := e.client.Snapshot(ctx)
+		line, lineErr := repository.MainlineOf(e.client, snap, e.Name, projectName).Walk(ctx, e.tip, git.Walk{})
 		if err := errors.Join(snapErr, lineErr); err != nil {
 			return nil, err
 		}
@@ -172,5 +172,5 @@ func (e Env) describe(projectName string, hold record.Hold, quote func(string) s
 		where += " of " + quote(projectName)
 	}
 	since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
-	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(e.site.Repo.Instance.ShortName(hold.By)), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))
+	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(e.client.Repo.Instance.ShortName(hold.By)), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))
 }

@@ -26,18 +26,18 @@ type Env struct {
 	// Projects are the workspace members; the root project is "".
 	Projects []string
 
-	st    *stage.Stage
-	site  *repository.Site
-	bound repository.Bound
-	tip   string
+	st     *stage.Stage
+	client *repository.Client
+	bound  repository.Bound
+	tip    string
 }
 
 // Find returns an environment that the default branch declares, or else that branch does. Any writer
 // can declare what they like on a branch of their own.
-func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, name string) (Env, error) {
-	e := Env{st: st, site: site}
+func Find(ctx context.Context, st *stage.Stage, client *repository.Client, branch, name string) (Env, error) {
+	e := Env{st: st, client: client}
 	var names []string
-	for _, from := range slices.Compact([]string{cmp.Or(site.DefaultBranch, branch), branch}) {
+	for _, from := range slices.Compact([]string{cmp.Or(client.DefaultBranch, branch), branch}) {
 		if err := e.read(ctx, from); from != branch && errors.Is(err, project.ErrNoDeclaration) {
 			continue
 		} else if err != nil {
@@ -56,11 +56,11 @@ func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, n
 func (e *Env) HowToApply() string { return deployable.ApplyOnMerge(e.bound.Declaration, e.Env).Add() }
 
 func (e *Env) read(ctx context.Context, branch string) (err error) {
-	e.tip, err = e.site.TipOf(ctx, branch)
+	e.tip, err = e.client.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {
 		return repository.Refusef("the branch %s does not exist", branch)
 	} else if err == nil {
-		e.bound, err = e.site.BoundAt(ctx, e.tip)
+		e.bound, err = e.client.BoundAt(ctx, e.tip)
 	}
 	return err
 }
@@ -79,12 +79,12 @@ func (e *Env) bind(ctx context.Context, branch, name string) error {
 }
 
 // sessionAt opens a project as a commit declares it. env is used if that commit lacks the environment.
-func sessionAt(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, commit, projectName, dir string) (*planning.Session, error) {
-	d, err := site.Declaration(ctx, commit)
+func sessionAt(ctx context.Context, st *stage.Stage, client *repository.Client, env project.Env, commit, projectName, dir string) (*planning.Session, error) {
+	d, err := client.Declaration(ctx, commit)
 	if err != nil {
 		return nil, err
 	}
-	in := planning.PlanInput{Site: site, Env: env, Envs: d.Envs(env.Name), Base: commit, Head: commit, RunDir: dir}
+	in := planning.PlanInput{Client: client, Env: env, Envs: d.Envs(env.Name), Base: commit, Head: commit, RunDir: dir}
 	if i := slices.IndexFunc(in.Envs, func(e project.Env) bool { return e.Name == env.Name }); i >= 0 {
 		in.Env = in.Envs[i]
 	}
@@ -103,7 +103,7 @@ func (e Env) identities(ctx context.Context, commit, projectName string) ([]root
 		return nil, err
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
-	session, err := sessionAt(ctx, e.st, e.site, e.Env, commit, projectName, dir)
+	session, err := sessionAt(ctx, e.st, e.client, e.Env, commit, projectName, dir)
 	if err != nil {
 		return nil, err
 	}

@@ -40,9 +40,9 @@ func (e Env) ProjectOf(ctx context.Context, root, projectName string) (string, e
 
 // Request stores a repair for the next apply job, once for each line of a comment.
 func (e Env) Request(ctx context.Context, projectName string, r record.Repair, by record.Account) error {
-	defer repository.SetSnapshot(e.site, nil)
+	defer repository.SetSnapshot(e.client, nil)
 	prefix := project.LedgerPrefix(projectName)
-	return repository.Pushed(e.site.Ledger.Update(ctx, "Repair requested", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	return repository.Pushed(e.client.Ledger.Update(ctx, "Repair requested", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		all, err := repository.ReadRepairs(snap, prefix)
 		if err != nil || slices.ContainsFunc(all, func(other record.Repair) bool { return other.Comment == r.Comment }) {
 			return nil, err

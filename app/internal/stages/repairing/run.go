@@ -69,13 +69,13 @@ type Result struct {
 // Next runs the oldest repair that is due, under the environment's lease, or returns nil. Any failure
 // ends the repair, so that it is never repeated and never delays the apply of a merge.
 func Next(ctx context.Context, st *stage.Stage, in applying.ApplyInput) (result *Result, _ error) {
-	if due, err := Due(ctx, in.Site, in.Project, in.Env, st.Now()); err != nil || due == nil {
+	if due, err := Due(ctx, in.Client, in.Project, in.Env, st.Now()); err != nil || due == nil {
 		return nil, err
 	}
 	in.Journal = noJournal{}
-	err := st.WithLease(ctx, in.Site, in.Env, in.Project, func(held *lease.Lease) error {
-		repository.SetSnapshot(in.Site, nil)
-		due, err := Due(ctx, in.Site, in.Project, in.Env, st.Now())
+	err := st.WithLease(ctx, in.Client, in.Env, in.Project, func(held *lease.Lease) error {
+		repository.SetSnapshot(in.Client, nil)
+		due, err := Due(ctx, in.Client, in.Project, in.Env, st.Now())
 		if err != nil || due == nil {
 			return err
 		}
@@ -104,8 +104,8 @@ type runner struct {
 }
 
 func (r *runner) store(ctx context.Context) error {
-	defer repository.SetSnapshot(r.in.Site, nil)
-	return repository.Pushed(r.in.Site.Ledger.Update(ctx, "Repair", func(snap *ledger.Snapshot) ([]ledger.File, error) {
+	defer repository.SetSnapshot(r.in.Client, nil)
+	return repository.Pushed(r.in.Client.Ledger.Update(ctx, "Repair", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return repository.RepairFiles(snap, project.LedgerPrefix(r.in.Project), r.Repair)
 	}))
 }
@@ -121,7 +121,7 @@ func (r *runner) advance(ctx context.Context, held *lease.Lease) error {
 		r.Status = record.RepairExpired
 		return nil
 	}
-	if err := r.in.Site.Refetch(ctx, r.in.Branch); err != nil {
+	if err := r.in.Client.Refetch(ctx, r.in.Branch); err != nil {
 		return err
 	}
 	if r.LockID != "" {
@@ -180,12 +180,12 @@ func (r *runner) addGates(a *applying.Apply) {
 // applied or started to apply.
 func (r *runner) releaseLock(ctx context.Context) error {
 	in := r.in
-	env, envErr := repository.EnvOf(ctx, in.Site, in.Project, in.Env)
-	line, err := repository.MainlineOf(in.Site, nil, in.Env, in.Project).Of(ctx, in.Branch)
+	env, envErr := repository.EnvOf(ctx, in.Client, in.Project, in.Env)
+	line, err := repository.MainlineOf(in.Client, nil, in.Env, in.Project).Of(ctx, in.Branch)
 	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}
-	if err := applying.RefuseUnenforceable(ctx, in.Site, project.Env{Name: in.Env, ApplyOnMerge: true}); err != nil {
+	if err := applying.RefuseUnenforceable(ctx, in.Client, project.Env{Name: in.Env, ApplyOnMerge: true}); err != nil {
 		return err
 	}
 	commit := env.LockedAt(r.Root)
@@ -197,7 +197,7 @@ func (r *runner) releaseLock(ctx context.Context) error {
 			return err
 		}
 	}
-	session, err := sessionAt(ctx, r.st, in.Site, project.Env{Name: in.Env}, commit, in.Project, in.Dir)
+	session, err := sessionAt(ctx, r.st, in.Client, project.Env{Name: in.Env}, commit, in.Project, in.Dir)
 	if err != nil {
 		return err
 	}

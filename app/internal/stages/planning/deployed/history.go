@@ -19,7 +19,7 @@ import (
 
 // History reads what an environment has deployed of one project. Set the exported fields before the first call.
 type History struct {
-	Site     *repository.Site
+	Client   *repository.Client
 	Checkout *repository.Checkout // the commit that is planned
 	Project  string
 	Env      string
@@ -64,7 +64,7 @@ func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied
 	}
 	commit = cmp.Or(applied, records.Base(), base)
 	// If the environment has applied a newer commit than the checkout, compare with their common ancestor.
-	shared, err := h.Site.Clone.MergeBase(ctx, commit, h.Checkout.Commit)
+	shared, err := h.Client.Clone.MergeBase(ctx, commit, h.Checkout.Commit)
 	if errors.Is(err, git.ErrUnknownRevision) {
 		shared = base
 		err = nil
@@ -72,7 +72,7 @@ func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied
 	if err != nil {
 		return "", nil, err
 	}
-	files, err = h.Site.Clone.ChangedFiles(ctx, shared, h.Checkout.Commit)
+	files, err = h.Client.Clone.ChangedFiles(ctx, shared, h.Checkout.Commit)
 	return shared, files, err
 }
 
@@ -83,11 +83,11 @@ func (h *History) TracksStates() bool { return h.Onto != "" || h.States != nil }
 // lineSince returns the commits of the environment's branch from the planned one back to commit, and the ledger that it
 // used to choose between the parents of merges.
 func (h *History) lineSince(ctx context.Context, commit string) ([]git.Commit, *ledger.Snapshot, error) {
-	snap, err := h.Site.Ledger.Offline(ctx) // the caller has fetched the ledger already
+	snap, err := h.Client.Ledger.Offline(ctx) // the caller has fetched the ledger already
 	if err != nil {
 		return nil, nil, err
 	}
-	line, err := repository.MainlineOf(h.Site, snap, h.Env, h.Project).Walk(ctx, cmp.Or(h.Onto, h.Checkout.Commit), git.Walk{Stop: commit})
+	line, err := repository.MainlineOf(h.Client, snap, h.Env, h.Project).Walk(ctx, cmp.Or(h.Onto, h.Checkout.Commit), git.Walk{Stop: commit})
 	return line, snap, err
 }
 
@@ -101,7 +101,7 @@ func (h *History) CheckoutAt(ctx context.Context, commit string) (*repository.Ch
 	if checkout, known := h.checkouts[commit]; known {
 		return checkout, nil
 	}
-	checkout, err := h.Site.Checkout(ctx, commit, filepath.Join(h.RunDir, "deployed-"+h.NewID()))
+	checkout, err := h.Client.Checkout(ctx, commit, filepath.Join(h.RunDir, "deployed-"+h.NewID()))
 	_, invalid := errors.AsType[project.Problems](err)
 	switch {
 	case invalid, errors.Is(err, project.ErrNoDeclaration), errors.Is(err, git.ErrUnknownRevision):
@@ -125,7 +125,7 @@ func (h *History) ChangedBetween(ctx context.Context, from, to string) ([]string
 	if files, known := h.changed[key]; known || from == to {
 		return files, nil
 	}
-	files, err := h.Site.Clone.ChangedFiles(ctx, from, to)
+	files, err := h.Client.Clone.ChangedFiles(ctx, from, to)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (h *History) LandingsSince(ctx context.Context, commit string) (all []Landi
 		if l.From == "" { // the repository's first commit
 			continue
 		}
-		files, err := h.Site.Clone.ChangedFiles(ctx, l.From, l.To)
+		files, err := h.Client.Clone.ChangedFiles(ctx, l.From, l.To)
 		if err != nil {
 			return nil, err
 		}

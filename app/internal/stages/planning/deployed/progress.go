@@ -27,7 +27,7 @@ func (h *History) Progress(ctx context.Context) (Progress, error) {
 	if h.States != nil {
 		return Progress{record.Roots{Commit: h.Base, Ahead: h.Ahead}, h.Tried, h.States.Roots, h.States.Steps}, nil
 	}
-	snap, err := h.Site.Ledger.Snapshot(ctx)
+	snap, err := h.Client.Ledger.Snapshot(ctx)
 	h.fetched = snap
 	if err != nil {
 		return Progress{}, err

@@ -42,7 +42,7 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	} else if err != nil {
 		return past, nil, err
 	}
-	snap, err := h.Site.Ledger.Offline(ctx)
+	snap, err := h.Client.Ledger.Offline(ctx)
 	if err != nil {
 		return past, nil, err
 	}

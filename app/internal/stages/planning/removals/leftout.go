@@ -22,7 +22,7 @@ func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since
 	if before == nil {
 		return nil, err
 	}
-	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	files, err := s.Client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	if before == nil {
 		return nil, err
 	}
-	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	files, err := s.Client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 // RefuseLeftOut refuses a merge that changes a root which the root rules no longer declare, unless the project excludes
 // that root.
 func (left *Left) RefuseLeftOut(ctx context.Context, s *scoping.Scope, m record.Merge) error {
-	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	files, err := s.Client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
 	if err != nil {
 		return err
 	}

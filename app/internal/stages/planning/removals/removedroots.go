@@ -18,7 +18,7 @@ import (
 // RefuseDropped refuses a change that removes a root. It is for commands that cannot destroy one.
 func RefuseDropped(ctx context.Context, s *scoping.Scope, before *scanning.Scan) error {
 	for _, name := range s.AsDeclared.DroppedSince(before) {
-		left, err := droppedWithFiles(ctx, s.Site.Clone, before, s.AsDeclared, name)
+		left, err := droppedWithFiles(ctx, s.Client.Clone, before, s.AsDeclared, name)
 		if err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string,
 		if t.advance(at, files); !t.gone {
 			t.last = at
 		} else if !wasGone {
-			t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, at, t.name)
+			t.left, err = droppedWithFiles(ctx, f.scope.Client.Clone, t.last, at, t.name)
 			if err != nil {
 				return t, err
 			}
@@ -59,7 +59,7 @@ func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string,
 	}
 	if !t.gone { // a pull request removes it
 		var err error
-		t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name)
+		t.left, err = droppedWithFiles(ctx, f.scope.Client.Clone, t.last, f.scope.Scan, t.name)
 		if err != nil {
 			return t, err
 		}
@@ -105,8 +105,8 @@ const removeLater = "remove it only after that has applied, and restore it if it
 
 func (f *finder) checkProtection(ctx context.Context, before *scanning.Scan, t trail) error {
 	for _, file := range t.files {
-		then, _, thenErr := f.scope.Site.Clone.ReadFile(ctx, before.Checkout.Commit, file)
-		last, _, err := f.scope.Site.Clone.ReadFile(ctx, t.at.Checkout.Commit, file)
+		then, _, thenErr := f.scope.Client.Clone.ReadFile(ctx, before.Checkout.Commit, file)
+		last, _, err := f.scope.Client.Clone.ReadFile(ctx, t.at.Checkout.Commit, file)
 		if err := cmp.Or(thenErr, err); err != nil && !errors.As(err, new(*git.UnfitError)) { // a link or a submodule has no text to compare
 			return err
 		}

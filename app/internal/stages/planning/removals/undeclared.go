@@ -66,7 +66,7 @@ func (f *finder) movedOutOfRules(ctx context.Context, before *scanning.Scan, nam
 	if req.Root.Origin.Rule == "" || !state.Resolved() || state.InCheckout() {
 		return "", nil
 	}
-	files, err := f.scope.Site.Clone.ChangedFiles(ctx, before.Checkout.Commit, f.scope.Checkout.Commit)
+	files, err := f.scope.Client.Clone.ChangedFiles(ctx, before.Checkout.Commit, f.scope.Checkout.Commit)
 	if err != nil {
 		return "", err
 	}
@@ -79,7 +79,7 @@ func (f *finder) movedOutOfRules(ctx context.Context, before *scanning.Scan, nam
 		}
 	}
 	dirs := slices.Sorted(maps.Keys(changed))
-	old, err := f.scope.Site.Clone.ObjectIDs(ctx, before.Checkout.Commit, dirs...)
+	old, err := f.scope.Client.Clone.ObjectIDs(ctx, before.Checkout.Commit, dirs...)
 	for i := 0; i < len(dirs) && err == nil; i++ {
 		var there *tfscan.Root
 		req.ProjectDir = "."

@@ -82,7 +82,7 @@ type stepFiles struct {
 func (sc *Scanner) withFiles(ctx context.Context, at *Scan, steps map[string]PlacedStep) (all []stepFiles, _ error) {
 	for _, step := range steps {
 		paths := at.Steps[step.ID()].Files.Files()
-		ids, err := sc.Site.Clone.ObjectIDs(ctx, at.Checkout.Commit, paths...)
+		ids, err := sc.Client.Clone.ObjectIDs(ctx, at.Checkout.Commit, paths...)
 		if err != nil {
 			return nil, err
 		}

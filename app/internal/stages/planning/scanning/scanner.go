@@ -21,7 +21,7 @@ type Scanner struct {
 	Env   project.Env
 	Kinds kinds.Registry
 
-	Site    *repository.Site
+	Client  *repository.Client
 	Project string
 	// Checkout is the commit that is planned. It may be nil, except for AtIfChanged.
 	Checkout *repository.Checkout
@@ -55,7 +55,7 @@ func (sc *Scanner) AnchorsAt(ctx context.Context, commit string) (_ map[string]b
 
 func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]bool, error) {
 	found := map[string]bool{}
-	if _, err := sc.Site.Declaration(ctx, commit); repository.ForUser(err) != nil { // this check is cheaper than a checkout
+	if _, err := sc.Client.Declaration(ctx, commit); repository.ForUser(err) != nil { // this check is cheaper than a checkout
 		return found, nil //nolint:nilerr // it declares nothing
 	}
 	return found, sc.WithCommit(ctx, commit, func(s *Scan) error {
@@ -70,7 +70,7 @@ func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]b
 
 // AtIfChanged is like At, but returns nil if no file for which matters is true differs from the planned commit.
 func (sc *Scanner) AtIfChanged(ctx context.Context, commit string, matters func(file string) bool) (*Scan, error) {
-	files, err := sc.Site.Clone.ChangedFiles(ctx, commit, sc.Checkout.Commit)
+	files, err := sc.Client.Clone.ChangedFiles(ctx, commit, sc.Checkout.Commit)
 	if err != nil || !slices.ContainsFunc(files, matters) {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (sc *Scanner) WithCommit(ctx context.Context, commit string, use func(*Scan
 	}
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	var p project.Project
-	checkout, release, err := repository.BorrowBeside(ctx, sc.Site, sc.Checkout, commit, filepath.Join(dir, "tree"))
+	checkout, release, err := repository.BorrowBeside(ctx, sc.Client, sc.Checkout, commit, filepath.Join(dir, "tree"))
 	if err == nil {
 		defer release()
 		p, err = repository.FindProject(checkout.Workspace, sc.Project)

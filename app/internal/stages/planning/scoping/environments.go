@@ -20,7 +20,7 @@ import (
 // assignEnvironments excludes the components of other environments, and notes why a disabled or unassigned one is not
 // planned.
 func (s *Scope) assignEnvironments() {
-	s.central = repository.Central(s.Site)
+	s.central = repository.Central(s.Client)
 	for _, c := range s.Project.Components {
 		if s.Env.Deploys(c) {
 			if c.Disabled {
@@ -82,7 +82,7 @@ func (s *Scope) compareWith(ctx context.Context, other project.Env) error {
 		s.findConflicts(other, s.Scan)
 		return nil
 	}
-	tip, err := s.Site.TipOf(ctx, other.Branch)
+	tip, err := s.Client.TipOf(ctx, other.Branch)
 	if errors.Is(err, repository.ErrGone) {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (s *Scope) findMoves(ctx context.Context) error {
 	if len(s.Envs) < 2 {
 		return nil
 	}
-	snap, err := s.Site.Ledger.Snapshot(ctx)
+	snap, err := s.Client.Ledger.Snapshot(ctx)
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ func (s *Scope) findInherited(ctx context.Context) error {
 	if !s.ForApply || len(s.Envs) == 0 {
 		return nil
 	}
-	snap, err := s.Site.Snapshot(ctx)
+	snap, err := s.Client.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (s *Scope) followAhead(ctx context.Context, ahead map[string]string) error 
 		present[s.StateOf(name)] = name
 	}
 	for _, commit := range slices.Compact(slices.Sorted(maps.Values(ahead))) {
-		onBranch, _ := s.Site.Clone.IsAncestor(ctx, commit, s.Checkout.Commit) // a force push may have removed the commit
+		onBranch, _ := s.Client.Clone.IsAncestor(ctx, commit, s.Checkout.Commit) // a force push may have removed the commit
 		if !onBranch {
 			continue
 		}
@@ -123,7 +123,7 @@ func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, ap
 		}
 		now := repository.NewBound(s.Checkout.Workspace.Declaration, nil)
 		if s.Env.Branch != "" { // the approval settings at the branch's tip apply, even to an older commit
-			if now, _, err = s.Site.BoundNow(ctx, s.Env.Branch); err != nil {
+			if now, _, err = s.Client.BoundNow(ctx, s.Env.Branch); err != nil {
 				return err
 			}
 		}
@@ -151,7 +151,7 @@ func (s *Scope) dropOwned(ctx context.Context, snap *ledger.Snapshot, former roo
 		return err
 	}
 	for _, theirs := range append(slices.Collect(maps.Values(former.Commits().Ahead)), former.Base()) {
-		if newer, _ := s.Site.Clone.IsAncestor(ctx, commit, theirs); newer { // the former environment applied more recently, as when a rename is undone
+		if newer, _ := s.Client.Clone.IsAncestor(ctx, commit, theirs); newer { // the former environment applied more recently, as when a rename is undone
 			return nil
 		}
 	}

@@ -23,7 +23,7 @@ import (
 
 // Input is one project of one checkout, and the environment to plan it for.
 type Input struct {
-	Site     *repository.Site
+	Client   *repository.Client
 	Checkout *repository.Checkout
 	Project  project.Project
 	Env      project.Env
@@ -52,8 +52,8 @@ type Scope struct {
 	// Linked is the project with the components of Components, and with the removed roots.
 	Linked project.Project
 
-	// Site, Env, Envs, Onto and ForApply are those of the Input.
-	Site     *repository.Site
+	// Client, Env, Envs, Onto and ForApply are those of the Input.
+	Client   *repository.Client
 	Env      project.Env
 	Envs     []project.Env
 	Onto     string
@@ -100,19 +100,19 @@ type Scope struct {
 
 // New scans a project, assigns its components to environments, and infers their dependencies.
 func New(ctx context.Context, in Input) (*Scope, error) {
-	scanner := &scanning.Scanner{Env: in.Env, Kinds: in.Kinds, Site: in.Site, Project: in.Project.ProjectName, Checkout: in.Checkout, RunDir: in.RunDir}
+	scanner := &scanning.Scanner{Env: in.Env, Kinds: in.Kinds, Client: in.Client, Project: in.Project.ProjectName, Checkout: in.Checkout, RunDir: in.RunDir}
 	found, err := scanner.Scan(in.Checkout, in.Project)
 	if err != nil {
 		return nil, err
 	}
 	history := &deployed.History{
-		Site: in.Site, Checkout: in.Checkout, Project: in.Project.ProjectName, Env: in.Env.Name,
+		Client: in.Client, Checkout: in.Checkout, Project: in.Project.ProjectName, Env: in.Env.Name,
 		Base: in.Base, Onto: in.Onto, States: in.States, Ahead: in.Ahead, Tried: in.Tried,
 		RunDir: in.RunDir, NewID: in.NewID,
 	}
 	s := &Scope{
 		Scan: found, AsDeclared: found, Linked: in.Project,
-		Site: in.Site, Env: in.Env, Envs: in.Envs, Onto: in.Onto, ForApply: in.ForApply, Scanner: scanner, History: history,
+		Client: in.Client, Env: in.Env, Envs: in.Envs, Onto: in.Onto, ForApply: in.ForApply, Scanner: scanner, History: history,
 
 		Components:    make(map[string]*project.Component, len(in.Project.Components)),
 		Unordered:     map[string][]string{},
@@ -172,7 +172,7 @@ func (s *Scope) Warnings(selected []string) []string {
 func (s *Scope) readRemote(ctx context.Context) (err error) {
 	for _, root := range s.Roots {
 		if root.UsesGit || root.UsesName {
-			s.Remote, err = s.Site.Clone.Address(ctx)
+			s.Remote, err = s.Client.Clone.Address(ctx)
 			break
 		}
 	}
@@ -204,7 +204,7 @@ func (s *Scope) At(ctx context.Context, before *scanning.Scan) (_ *Scope, err er
 	if old := s.earlier[commit]; old != nil {
 		return old, nil
 	}
-	in := Input{Site: s.Site, Env: s.Env, Envs: s.Envs, Kinds: s.Scanner.Kinds, Base: commit, RunDir: s.History.RunDir, NewID: s.History.NewID}
+	in := Input{Client: s.Client, Env: s.Env, Envs: s.Envs, Kinds: s.Scanner.Kinds, Base: commit, RunDir: s.History.RunDir, NewID: s.History.NewID}
 	if d := before.Checkout.Workspace.Declaration; d.HasEnvs() {
 		in.Envs = d.Envs(s.Env.Name)
 		in.Env.Components = []string{}
@@ -212,7 +212,7 @@ func (s *Scope) At(ctx context.Context, before *scanning.Scan) (_ *Scope, err er
 			in.Env = env
 		}
 	}
-	in.Checkout, err = s.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, "earlier-"+in.NewID()))
+	in.Checkout, err = s.Client.Checkout(ctx, commit, filepath.Join(in.RunDir, "earlier-"+in.NewID()))
 	if err != nil {
 		return nil, err
 	}

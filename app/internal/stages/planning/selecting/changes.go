@@ -33,7 +33,7 @@ func (sel Selector) mayDropStateRead(ctx context.Context, from string, roots, fi
 		if !strings.Contains(file, ".tf") && !strings.Contains(file, ".tofu") {
 			return false
 		}
-		old, _, err := sel.Scope.Site.Clone.ReadFile(ctx, from, file)
+		old, _, err := sel.Scope.Client.Clone.ReadFile(ctx, from, file)
 		mayReadInModule := secrets && bytes.Contains(old, []byte("module"))
 		return err != nil || bytes.Contains(old, []byte("terraform_remote_state")) || mayReadInModule
 	})
@@ -102,11 +102,11 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 // changedFiles returns the files that differ between a commit and Head, sorted. For a pull request, it adds the
 // paths that those have after the merge, because the base branch may have moved them.
 func (sel Selector) changedFiles(ctx context.Context, from string) ([]string, error) {
-	files, err := sel.Scope.Site.Clone.ChangedFiles(ctx, from, sel.Head)
+	files, err := sel.Scope.Client.Clone.ChangedFiles(ctx, from, sel.Head)
 	if err != nil || sel.Scope.Onto == "" || sel.Scope.Onto == from {
 		return files, err
 	}
-	merged, err := sel.Scope.Site.Clone.ChangedFiles(ctx, sel.Scope.Onto, sel.Scope.Checkout.Commit)
+	merged, err := sel.Scope.Client.Clone.ChangedFiles(ctx, sel.Scope.Onto, sel.Scope.Checkout.Commit)
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(files, merged)))), err
 }
 

@@ -18,7 +18,7 @@ type Reason struct {
 // Reasons returns, by root, why the change from Base to Head selects it.
 func (sel Selector) Reasons(ctx context.Context) (map[string]Reason, error) {
 	scope := sel.Scope
-	files, err := sel.Scope.Site.Clone.ChangedFiles(ctx, sel.Base, sel.Head)
+	files, err := sel.Scope.Client.Clone.ChangedFiles(ctx, sel.Base, sel.Head)
 	if err != nil {
 		return nil, err
 	}

@@ -102,7 +102,7 @@ func TestAPullRequestSelectsWhatItChangesOnItsBase(t *testing.T) {
 			fork, head := start.Commit(t, remote, "pull"), tt.head.Commit(t, remote, "pull")
 			in := changeOf(t, remote, start, tt.meanwhile, tt.merged)
 			in.Onto, in.Base, in.Head = in.Base, fork, head
-			if err := in.Site.FetchBranch(t.Context(), "pull"); err != nil {
+			if err := in.Client.FetchBranch(t.Context(), "pull"); err != nil {
 				t.Fatal(err)
 			}
 			selection, warnings, err := in.selector(t).Select(t.Context())
@@ -120,10 +120,10 @@ func changeOf(t *testing.T, remote string, commits ...stagetest.Layout) change {
 	for _, l := range commits {
 		in.Base, in.Head = in.Head, l.Commit(t, remote, "main")
 	}
-	in.Site = stagetest.NewSite(t, remote)
-	err := in.Site.FetchBranch(t.Context(), "main")
+	in.Client = stagetest.NewClient(t, remote)
+	err := in.Client.FetchBranch(t.Context(), "main")
 	if err == nil {
-		in.Checkout, err = in.Site.Checkout(t.Context(), in.Head, filepath.Join(in.RunDir, "tree"))
+		in.Checkout, err = in.Client.Checkout(t.Context(), in.Head, filepath.Join(in.RunDir, "tree"))
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -49,11 +49,11 @@ func TestRevertOfUnfinishedApplyIsPlanned(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			site := stagetest.NewSite(t, remote)
-			if err := site.FetchBranch(t.Context(), "main"); err != nil {
+			client := stagetest.NewClient(t, remote)
+			if err := client.FetchBranch(t.Context(), "main"); err != nil {
 				t.Fatal(err)
 			}
-			checkout, err := site.Checkout(t.Context(), head, filepath.Join(t.TempDir(), "tree"))
+			checkout, err := client.Checkout(t.Context(), head, filepath.Join(t.TempDir(), "tree"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -61,7 +61,7 @@ func TestRevertOfUnfinishedApplyIsPlanned(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			in := change{scoping.Input{Site: site, Checkout: checkout, Project: proj, Base: base, Tried: tt.tried, RunDir: t.TempDir()}, head}
+			in := change{scoping.Input{Client: client, Checkout: checkout, Project: proj, Base: base, Tried: tt.tried, RunDir: t.TempDir()}, head}
 			selection, _, err := in.selector(t).Select(t.Context())
 			if tt.refused != "" {
 				if err == nil || !strings.Contains(err.Error(), tt.refused) {

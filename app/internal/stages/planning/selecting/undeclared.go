@@ -57,7 +57,7 @@ func (sel Selector) isFirstDeclaration(ctx context.Context) bool {
 	if sel.Scope.Onto == "" {
 		return false
 	}
-	declared, err := repository.Declared(ctx, sel.Scope.Site.Clone, sel.Scope.Onto)
+	declared, err := repository.Declared(ctx, sel.Scope.Client.Clone, sel.Scope.Onto)
 	return err == nil && !declared
 }
 
@@ -72,7 +72,7 @@ func (sel Selector) MayAddRoot(ctx context.Context, files []string) bool {
 		case !tfscan.IsConfig(file):
 			return path.Base(file) == "terragrunt.hcl" || path.Base(file) == tfscan.StackFile
 		}
-		text, _, err := sel.Scope.Site.Clone.ReadFile(ctx, sel.Head, file)
+		text, _, err := sel.Scope.Client.Clone.ReadFile(ctx, sel.Head, file)
 		return err != nil || tfscan.MayHaveBackend(text) // an unreadable file may be a link to a backend
 	})
 }
@@ -88,7 +88,7 @@ func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, er
 	w := *sel.Scope.Checkout.Workspace
 	applies := sel.Scope.Onto == "" && sel.Scope.ForApply && sel.Scope.Env.DeclaredAt != ""
 	if applies {
-		w.Declaration, err = sel.Scope.Site.Declaration(ctx, sel.Scope.Env.DeclaredAt)
+		w.Declaration, err = sel.Scope.Client.Declaration(ctx, sel.Scope.Env.DeclaredAt)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +96,7 @@ func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, er
 	gates := declare.UndeclaredGates(sel.Scope.Checkout.Dir, &w, sel.Scope.Env.Gate, sel.Scope.Env.WaveGate)
 	var edited []string
 	if len(gates) > 0 && sel.Scope.Onto != "" {
-		edited, err = sel.Scope.Site.Clone.ChangedFiles(ctx, sel.Scope.Onto, sel.Scope.Checkout.Commit)
+		edited, err = sel.Scope.Client.Clone.ChangedFiles(ctx, sel.Scope.Onto, sel.Scope.Checkout.Commit)
 		if err != nil {
 			return nil, err
 		}

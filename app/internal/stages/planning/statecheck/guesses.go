@@ -37,7 +37,7 @@ func hasApplied(ctx context.Context, s *scoping.Scope, root string) (bool, error
 	if s.History.States != nil {
 		return s.History.States.Roots[root].Resources > 0, nil
 	}
-	snap, err := s.Site.Snapshot(ctx)
+	snap, err := s.Client.Snapshot(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -52,12 +52,12 @@ func predatesDeclaration(ctx context.Context, s *scoping.Scope, anchor string) (
 	if anchor == "." {
 		pathspec = ""
 	}
-	commits, err := s.Site.Clone.Changing(ctx, s.Checkout.Commit, pathspec)
+	commits, err := s.Client.Clone.Changing(ctx, s.Checkout.Commit, pathspec)
 	if err != nil || len(commits) == 0 { // the path is in a submodule, or is generated
 		return true, err
 	}
 	first := commits[len(commits)-1]
-	if moved, err := mayHaveMovedTo(ctx, s.Site.Clone, first, anchor); err != nil || moved {
+	if moved, err := mayHaveMovedTo(ctx, s.Client.Clone, first, anchor); err != nil || moved {
 		return true, err
 	}
 	anchors, err := s.Scanner.AnchorsAt(ctx, first.SHA)

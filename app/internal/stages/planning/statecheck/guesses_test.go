@@ -54,9 +54,9 @@ func TestWhichDeletedFilesMayBeAMove(t *testing.T) {
 			}
 			maps.Copy(change, tt.added)
 			commit := git.Commit{Parent: parent, SHA: change.Commit(t, remote, "main")}
-			site := stagetest.NewSite(t, remote)
-			stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
-			if got, err := mayHaveMovedTo(t.Context(), site.Clone, commit, cmp.Or(tt.anchor, "prod/app")); got != tt.moved || err != nil {
+			client := stagetest.NewClient(t, remote)
+			stagetest.Must(t, client.FetchBranch(t.Context(), "main"))
+			if got, err := mayHaveMovedTo(t.Context(), client.Clone, commit, cmp.Or(tt.anchor, "prod/app")); got != tt.moved || err != nil {
 				t.Errorf("got %v, %v, want %v", got, err, tt.moved)
 			}
 		})

@@ -97,7 +97,7 @@ func (a *ageReader) editsOf(ctx context.Context, file string) ([]git.Commit, err
 	if edits, known := a.edits[file]; known {
 		return edits, nil
 	}
-	clone := a.scope.Site.Clone
+	clone := a.scope.Client.Clone
 	edits, err := clone.Changing(ctx, a.scope.Onto, file)
 	if err != nil {
 		return nil, err
@@ -136,7 +136,7 @@ func (a *ageReader) isNewVariant(ctx context.Context, commit, name string) (bool
 	for _, file := range slices.Concat(root.VarFiles, root.BackendFiles) {
 		files = append(files, path.Join(a.dirOf(name), file))
 	}
-	found, err := a.scope.Site.Clone.ObjectIDs(ctx, commit, files...)
+	found, err := a.scope.Client.Clone.ObjectIDs(ctx, commit, files...)
 	return len(found) < len(files), err
 }
 
@@ -162,7 +162,7 @@ func (a *ageReader) hasCode(ctx context.Context, commit, name string) (bool, err
 }
 
 func (a *ageReader) listsCode(ctx context.Context, commit, name string) (bool, error) {
-	entries, err := a.scope.Site.Clone.ListTree(ctx, commit, a.dirOf(name))
+	entries, err := a.scope.Client.Clone.ListTree(ctx, commit, a.dirOf(name))
 	if errors.Is(err, git.ErrUnknownRevision) || errors.As(err, new(*git.UnfitError)) {
 		return false, nil
 	}
@@ -176,7 +176,7 @@ func (a *ageReader) codeInCheckout(ctx context.Context, commit string) (map[stri
 	dir := filepath.Join(a.scope.History.RunDir, "code-"+a.scope.History.NewID())
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	found := map[string]bool{}
-	err := a.scope.Site.Clone.Worktree(ctx, commit, dir)
+	err := a.scope.Client.Clone.Worktree(ctx, commit, dir)
 	if repository.ForUser(err) != nil {
 		return found, nil // an old submodule that is gone must not fail the plan
 	}

@@ -89,7 +89,7 @@ func (c *checker) refuseReadElsewhere(ctx context.Context, name string, r *scopi
 		if env.Name == now.Env.Name || !now.OnBranch(env) {
 			continue
 		}
-		snap, err := c.scope.Site.Snapshot(ctx)
+		snap, err := c.scope.Client.Snapshot(ctx)
 		if err != nil {
 			return err
 		}

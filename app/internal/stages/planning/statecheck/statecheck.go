@@ -130,7 +130,7 @@ func (c *checker) mayDamage(checked *Root) bool {
 // saves a checkout when an edit changes only resources in the file that has the backend.
 func (c *checker) earlier(ctx context.Context, base string, roots []*Root) (*scanning.Scan, error) {
 	now := c.scope
-	clone := c.scope.Site.Clone
+	clone := c.scope.Client.Clone
 	files, err := clone.ChangedFiles(ctx, base, c.scope.Checkout.Commit)
 	if err != nil || !slices.ContainsFunc(files, now.AffectsStateLocation) {
 		return nil, err
@@ -200,13 +200,13 @@ func (c *checker) recorded(ctx context.Context) (record.States, error) {
 		return env.States, err
 	}
 	if len(empty) > 0 {
-		if _, err := c.scope.Site.Snapshot(ctx); err != nil {
+		if _, err := c.scope.Client.Snapshot(ctx); err != nil {
 			return record.States{}, err
 		}
 	}
-	recorded, err := states(c.scope.Site.Ledger.Offline(ctx))
+	recorded, err := states(c.scope.Client.Ledger.Offline(ctx))
 	if slices.ContainsFunc(empty, func(root string) bool { _, found := recorded.Roots[root]; return found }) {
-		return states(c.scope.Site.Ledger.Snapshot(ctx))
+		return states(c.scope.Client.Ledger.Snapshot(ctx))
 	}
 	return recorded, err
 }
