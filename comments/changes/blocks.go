@@ -107,7 +107,7 @@ func changedTags(a attribute) []string {
 	slices.Sort(tags)
 	tags = slices.DeleteFunc(slices.Compact(tags), func(tag string) bool { return a.Before.Get(tag).Equal(a.After.Get(tag)) })
 	if slices.ContainsFunc(tags, func(tag string) bool { return strings.Contains(strings.ToLower(tag), "value") }) {
-		return nil // a name beside it may say that it is secret
+		return nil // do not split name and value pairs: the name may mark a secret
 	}
 	return tags
 }

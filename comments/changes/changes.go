@@ -1,8 +1,6 @@
-// Package changes turns the entries of a change set into the lines people read:
-// a title for each change, the attributes it writes as line differences, and
-// what became of a plan since an earlier one. Values under secret names and
-// known token formats are hidden. It formats for no medium: its lines are
-// foreign text that the note and the pages make inert.
+// Package changes turns the entries of a change set into the lines people read: a title for each change, the attributes
+// it writes as line differences, and what became of a plan since an earlier one. Values under secret names and known
+// token formats are hidden. Its lines are untrusted plain text, which the note and the pages must escape.
 package changes
 
 import (

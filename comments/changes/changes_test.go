@@ -30,7 +30,6 @@ func text(lines []Line) string {
 	return b.String()
 }
 
-// stategraph/stategraph#528.
 func TestOneChangedLineOfAYAMLListIsTheOnlyLineShownChanged(t *testing.T) {
 	t.Parallel()
 	before := digest.StringOf("rules:\n- a\n- b\n- c\n- d\n- e\n- f\n- g\n- h\n")

@@ -194,7 +194,7 @@ func (c *change) differs(roots twins, plans []Plan, renderers []Renderer) bool {
 func changesOf(roots twins, renderers []Renderer) (all []*change) {
 	known := map[string]*change{}
 	add := func(id string, plan int) *change {
-		for known[id] != nil && slices.Contains(known[id].plans, plan) { // several runs have changed it
+		for known[id] != nil && slices.Contains(known[id].plans, plan) { // the plan has this change twice, from several runs
 			id += "+"
 		}
 		if known[id] == nil {

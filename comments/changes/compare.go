@@ -79,7 +79,7 @@ func subtleChange(before, after *node) string {
 
 func (p *printer) structure(at place, before, after *node) {
 	opening, closing := after.brackets()
-	if sameItems(before, after) { // the remark says what changes
+	if sameItems(before, after) { // only the order differs, as the remark says
 		p.line(Hidden, at, opening+" … "+closing, 1)
 		return
 	}
@@ -176,7 +176,7 @@ func enclosing(edits []edit) []bool {
 		line := cmp.Or(e.after, e.before).text
 		content := strings.TrimLeft(line, " \t")
 		indent := len(line) - len(content)
-		if strings.HasPrefix(content, "- ") { // a YAML list need not be indented
+		if strings.HasPrefix(content, "- ") { // a YAML list item may have its parent key's indentation
 			indent++
 		}
 		switch {

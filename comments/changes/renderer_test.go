@@ -37,7 +37,7 @@ func TestResourcesAreShownWithTheirContext(t *testing.T) {
 	for _, c := range cases.Files {
 		resources, want, _ := strings.Cut(string(c.Data), "\n\n")
 		got := rendered(t, `{"resource_changes":[`+strings.ReplaceAll(resources, "\n", ",")+`]}`, false)
-		if got = redact.Text(got); got != want { // as every medium does
+		if got = redact.Text(got); got != want { // notes, pages and the terminal all redact the lines
 			t.Errorf("%s: got\n%swant\n%s", c.Name, got, want)
 		}
 	}

@@ -8,17 +8,17 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Difference is what became of one change between two plans.
+// Difference says how the change to one resource differs between two plans.
 type Difference struct {
 	Member, Name string
-	Was, Now     changeset.Action // empty: the plan did not change it
-	Paths        []string         // attributes that are written otherwise, when Was equals Now
+	Was, Now     changeset.Action // empty if that plan does not change the resource
+	Paths        []string         // the attributes that differ, if Was equals Now
 }
 
 type key struct{ member, address, deposed string }
 
-// Since lists how the changes of a plan differ from an earlier one, what is
-// destroyed or replaced now first. Either document may be nil.
+// Since lists how the changes of a plan differ from those of an earlier one. New destroys and replacements come first.
+// Either document may be nil.
 func Since(earlier, now *changeset.Document) []Difference {
 	old, fresh := index(earlier), index(now)
 	var out []Difference
@@ -71,7 +71,7 @@ func index(d *changeset.Document) map[key]changeset.Entry {
 	return entries
 }
 
-// otherwise lists the attributes two changes of one resource write differently.
+// otherwise lists the attributes that differ between two changes of one resource.
 func otherwise(was, now changeset.Entry) []string {
 	old := map[string]changeset.Attribute{}
 	for _, a := range was.Attributes {

@@ -121,7 +121,7 @@ func quote(word string) string {
 // start with "chant".
 func misspelt(word string) bool {
 	for _, v := range verbs {
-		if len(v) > 3 && v != Replace && v != Correct && v != Grant && oneSlip(word, string(v)) { // "chant replaces" starts a sentence
+		if len(v) > 3 && v != Replace && v != Correct && v != Grant && oneSlip(word, string(v)) { // not verbs of prose, as in "chant replaces"
 			return true
 		}
 	}

@@ -1,7 +1,5 @@
-// Package command finds the commands in a comment's body: which lines a reader
-// sees as plain text of their own, and what they ask for. It reads text and
-// nothing else: whether a command is allowed, current or from a person is decided
-// where the comment is read again.
+// Package command finds the commands in a comment's body. A command is a line that a reader sees as the author's own
+// plain text. The package only parses: its caller decides whether a command is allowed, current and from a person.
 package command
 
 import (
@@ -38,8 +36,7 @@ var verbs = []Verb{Approve, Revoke, Plan, Apply, Cancel, Unlock, Explain, Help, 
 // Command is one line that asks for something.
 type Command struct {
 	Verb Verb
-	// Op and Gate are both set or both empty; empty means the gate of the place
-	// the comment stands in.
+	// Op and Gate are both set or both empty. Empty means the gate of the pull request or commit that has the comment.
 	Op, Gate string
 	// Plan is what followed --plan, as typed. Digest is zero unless Plan is a full digest. The handler refuses an approval
 	// without a digest, and replies with the approve line to copy.
@@ -50,7 +47,7 @@ type Command struct {
 	Head    string // plan <sha>: 40 or 64 hex digits, lower case; else ""
 	Member  string // explain <member>; else ""
 	Project string // --member of a repair; else ""
-	Mark    string // unlock <mark>, that of a group's apply; else ""
+	Mark    string // the lock ID in "unlock ID", which releases a group; else ""
 	Line    int    // 1-based line of the body
 	Raw     string // the line as typed, without surrounding space and HTML comments
 	// Env is set by the commands about an environment, and Reason by a freeze, an unfreeze or an approval.
@@ -70,7 +67,7 @@ type Command struct {
 type Near struct {
 	Line int
 	Raw  string
-	Why  string // one sentence for the person, ours, with foreign words in quotes
+	Why  string // one sentence for the author; words from the comment are quoted
 }
 
 // Parsed has the commands and the near misses in a comment's body, each in line order.
@@ -93,10 +90,8 @@ var (
 	fullSHA  = regexp.MustCompile(`^(?:[0-9a-f]{40}|[0-9a-f]{64})$`)
 )
 
-// Parse returns the commands of a comment or review body, and the lines that
-// look like one and are not run. appName is the forge account of the app
-// without "@"; empty when there is none. Parse never fails: text that is no
-// command is no concern of ours.
+// Parse returns the commands of a comment or review body, and the lines that look like one and are not run. appName is
+// the forge account of the app without "@"; empty when there is none. Parse never fails; it ignores all other text.
 func Parse(body, appName string) Parsed {
 	body = normalise(body)
 	a := address{app: appName}
@@ -240,8 +235,8 @@ func (c *Command) read(args []string) (why string) {
 	}
 }
 
-// readPlan takes --plan, --sources and a final --reason out of args. A missing or malformed digest is no error
-// here: the answer to it needs the current digest.
+// readPlan takes --plan, --sources and a final --reason out of args. A missing or malformed digest is not an error
+// here, because the reply must show the current digest.
 func (c *Command) readPlan(args []string) (rest []string, why string) {
 	values := map[string]string{}
 	for i := 0; i < len(args) && !c.readReason(args[i:]); i++ {
@@ -318,7 +313,7 @@ func (c *Command) readHead(args []string) (why string) {
 	return ""
 }
 
-// flagWhy explains the words people most often bring along from elsewhere.
+// flagWhy returns advice for a flag that people often bring from other tools.
 func flagWhy(word string) string {
 	switch name, _, _ := strings.Cut(word, "="); name {
 	case "--approver", "--actor", "--sign", "--role", "--agent", "--env", "--url", "--note":

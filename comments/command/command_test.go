@@ -80,7 +80,6 @@ func TestAnApproveWithoutAFullDigestParsesWithAZeroDigest(t *testing.T) {
 	}
 }
 
-// runatlantis/atlantis#6643.
 func TestTrailingCommentsBlankLinesAndCRLFAreIgnored(t *testing.T) {
 	t.Parallel()
 	for _, body := range []string{

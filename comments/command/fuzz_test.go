@@ -40,7 +40,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// Whatever a quoted, fenced, indented or commented body holds, nothing of it runs.
+// No command runs inside a quote, a code block or an HTML comment.
 func TestNothingInsideAContainerRuns(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

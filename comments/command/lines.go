@@ -24,13 +24,11 @@ type line struct {
 	quoted bool   // at any depth
 	// plainStart is the text before its first formatting.
 	plainStart string
-	where      string // why it is not eligible, "in a quote"; "" when it is
+	where      string // why it cannot be a command, such as "in a quote"; "" if it can
 }
 
-// lines returns the visible lines of a body in order. Eligible are lines of
-// paragraphs that stand in no quote, list, table, heading or HTML element and
-// hold nothing but plain text. Lines of HTML comments are not returned: nobody
-// sees them.
+// lines returns the visible lines of a body in order, without those in HTML comments. Only a plain-text line of a
+// paragraph can be a command, and not in a quote, list, table, heading or HTML element.
 func lines(src []byte) []line {
 	doc := parser.New(parser.WithExtensions(extension.NewTableParser(), extension.NewStrikethroughParser(), extension.NewFootnoteParser())).Parse(src)
 	c := collector{src: src, starts: lineStarts(src)}
@@ -63,7 +61,7 @@ func (c *collector) visit(node ast.Node, entering bool) (ast.WalkStatus, error) 
 	case *extast.TableHeader, *extast.TableRow:
 		c.row(n)
 		return ast.WalkSkipChildren, nil
-	case *extast.FootnoteDefinition: // forges hide one that nothing refers to
+	case *extast.FootnoteDefinition: // forges hide a footnote that nothing refers to
 		return ast.WalkSkipChildren, nil
 	}
 	return ast.WalkContinue, nil

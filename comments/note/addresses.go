@@ -10,7 +10,7 @@ import (
 )
 
 // blockedByAddress reports whether an open pull request has an author whose email address belongs to no known account.
-// After the merge it is false, so the note keeps its approve line, which works once the address is linked.
+// After the merge it is false, so the note keeps its approve command, which works once the address is linked.
 func (in Input) blockedByAddress() bool {
 	return len(in.Ask.Unknown) > 0 && in.Report.Stage == report.Plan
 }

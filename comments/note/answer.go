@@ -13,7 +13,7 @@ import (
 )
 
 // Approved is the reply to a recorded approval, for when a reaction cannot be given or the approval covers less than it
-// seems to. holes are the plan's members that wait for an output, and members is the number of all.
+// seems to. holes are the members that have no plan yet, because they wait for an output. members is the total number.
 func Approved(op, gate string, d digest.Digest, holes []string, members int) string {
 	return fmt.Sprintf("Counted: plan %s is approved at %s.\n", shortDigest(d.Short()), Inline(op+" "+gate)) + CoversNothing(holes, members)
 }

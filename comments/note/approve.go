@@ -74,7 +74,7 @@ func approveBlock(in Input) string {
 		if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
-		b.WriteString(whyNotApproved(in) + end + holes) // a revocation or an approval does not change the holes
+		b.WriteString(whyNotApproved(in) + end + holes) // holes is outside the part that later jobs replace
 	case in.combined && r.Approval.Status == report.Approved && r.Status == report.Planned: // its row names the approvers
 		r.Approval.Approved = nil
 		b.WriteString(approvalLimits(r))
@@ -96,7 +96,7 @@ func (in Input) optionalApproval() string {
 		return ""
 	}
 	byReview := in.ByReview
-	in.ByReview = false // the line is folded already
+	in.ByReview = false // or toApprove would fold the command a second time
 	return strings.TrimSuffix(optionalFold(byReview, in.centralRequirements(), in.toApprove(exactly, in.mainOffer())+"\n"), "\n")
 }
 
@@ -117,7 +117,7 @@ func approvedLine(r report.Report) string {
 	if byMerge(r) {
 		return "This environment needs no approver: merging approves this plan.\n"
 	}
-	revoke := "chant revoke" // a running apply may rest on a pull request's gate, not its own
+	revoke := "chant revoke" // name no gate in an apply: it may rely on a pull request's
 	if r.Stage != report.Apply {
 		revoke += " " + r.Op + " " + r.Gate
 	}
@@ -278,7 +278,7 @@ func (in Input) whyNobody() string {
 // tooFew reports whether the listed approvers cannot make a quorum once the authors and the people in others are excluded.
 func (a Ask) tooFew(others []string) bool {
 	left := slices.DeleteFunc(slices.Clone(a.Approvers), func(who string) bool { return slices.Contains(a.Excluded, who) || slices.Contains(others, who) })
-	hasTeam := slices.ContainsFunc(left, func(who string) bool { return strings.Contains(who, "/") }) // whose members are not looked up
+	hasTeam := slices.ContainsFunc(left, func(who string) bool { return strings.Contains(who, "/") }) // assume that a team is enough
 	return len(a.Approvers) > 0 && !hasTeam && len(left) < max(1, a.MinApprovals)
 }
 
@@ -365,7 +365,7 @@ func follows(in Input) string {
 
 func unclaimed(r report.Report) string {
 	var b strings.Builder
-	if n := r.Selection.Unclaimed; len(n) > 0 && len(r.Warnings) == 0 { // stored reports may predate the warning
+	if n := r.Selection.Unclaimed; len(n) > 0 && len(r.Warnings) == 0 { // old reports lack the warning about this
 		b.WriteString("Not planned, because no component includes these changes: " + nameList(n, 10) + ".\n\n")
 	}
 	if n := r.Selection.Indeterminate; len(n) > 0 {

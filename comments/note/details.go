@@ -106,7 +106,7 @@ func topStateChanges(r report.Report) []string { return r.StateChanges[:min(len(
 
 func stateNotices(r report.Report) (out []string) {
 	for _, change := range topStateChanges(r) {
-		if r.Status == report.Applied { // too late for that advice
+		if r.Status == report.Applied { // drop the advice, which comes too late
 			change, _, _ = strings.Cut(change, "; to leave them in place")
 		}
 		out = append(out, "**State:** "+shortenText(change, 500))

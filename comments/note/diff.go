@@ -98,7 +98,7 @@ func fenced(lines map[string][]string, budget int) (d diff, fits bool) {
 		}
 		fence := Fence("diff", strings.Join(lines[member], "\n"))
 		d.text += Inline(member) + "\n\n" + fence + "\n"
-		complete := strings.Count(fence, "\n") == len(lines[member])+2 // masking one resource must not hide the next
+		complete := strings.Count(fence, "\n") == len(lines[member])+2 // false if redaction swallowed lines
 		if !complete || length(d.text) > min(budget, diffRoom) {
 			return diff{}, false
 		}

@@ -49,7 +49,7 @@ func digestOf(t testing.TB, hex string) digest.Digest {
 
 func str(s string) digest.Value { return digest.StringOf(s) }
 
-// estate is the pull request of four members most cases start from.
+// estate is a pull request with four members, from which most cases start.
 func estate(t testing.TB) Input {
 	t.Helper()
 	planned := func(component string, hex string, c report.Counts) report.Member {
@@ -102,7 +102,7 @@ func estate(t testing.TB) Input {
 	}
 }
 
-// greenApply is the estate after its merge, at the green commit's gate.
+// greenApply is the apply of the pull request in estate, waiting at the green commit's gate.
 func greenApply(t testing.TB) Input {
 	t.Helper()
 	in := estate(t)

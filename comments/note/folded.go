@@ -16,7 +16,7 @@ const reserve = 600
 
 // foldedPart is one collapsed <details> element with n blocks, of which only those that fit are written.
 type foldedPart struct {
-	summary string // ours, never foreign: it stands in HTML
+	summary string // the title; it is put in HTML, so never untrusted text
 	noun    string
 	n       int
 	block   func(i int) string
@@ -69,7 +69,7 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 func askedFolds(in Input) (parts, inherited []foldedPart) {
 	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked {
-		if in.combined && isHotfix(in.Report, a.Gate) { // it is a part of the main plan
+		if in.combined && isHotfix(in.Report, a.Gate) { // a hotfix is a part of the main plan
 			continue
 		}
 		what, shown := nameOf(in.Report, a.Gate), diff{}
@@ -79,7 +79,7 @@ func askedFolds(in Input) (parts, inherited []foldedPart) {
 			_, folded := inheritedBlock(in.inheritedIn(whole), askedRoom, in.RunURL)
 			shown, inherited = diffOf(plan.ChangeSet, plan.Details, askedRoom), append(inherited, folded...)
 		}
-		if !ofRoots { // else it is a part of the main plan
+		if !ofRoots { // a root gate's plan is a part of the main plan
 			parts = append(parts, shown.rest([]foldedPart{whatChanges("What "+what+" changes, ", plan.ChangeSet)},
 				outputValues("Outputs of "+what+", ", plan.ChangeSet, plan.Details), attributes("Attributes of "+what+", ", plan.ChangeSet, plan.Details))...)
 		}
@@ -92,7 +92,7 @@ func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []fo
 	parts, atGates := askedFolds(in)
 	inherited = append(inherited, atGates...)
 	doc := in.Report.ChangeSet
-	if in.showsOnlyGates() && diffOf(doc, in.Report.Details, askedRoom).values { // the gates have shown it all
+	if in.showsOnlyGates() && diffOf(doc, in.Report.Details, askedRoom).values { // the gates' sections show every value
 		return append(parts, inherited...)
 	}
 	var list []foldedPart
@@ -242,7 +242,7 @@ func earlier(in Input) foldedPart {
 				head += ", " + e.At.UTC().Format("2006-01-02 15:04") + " UTC"
 			}
 			now := in.wholeReport().ChangeSet
-			if in.Report.Status == report.PlanFailed { // it may have failed before it had any member
+			if in.Report.Status == report.PlanFailed { // a failed plan may lack members, so do not compare it
 				now = nil
 			}
 			return head + "):\n\n" + sinceLines(e, now)

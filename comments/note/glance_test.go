@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// What can be approved by nobody has no line to copy, and says why, once: neither the
-// whole plan, nor a round, nor in the note that always fits.
+// If nobody can approve, the note says why once, and has no approve command. That holds for a plan, for a round, and in
+// the short note.
 func TestWhatNobodyCanApproveHasNoLineToCopy(t *testing.T) {
 	t.Parallel()
 	for name, shut := range map[string]func(*Ask){
@@ -41,8 +41,7 @@ func TestWhatNobodyCanApproveHasNoLineToCopy(t *testing.T) {
 	}
 }
 
-// The first numbers of an apply that waits are those of what is asked, not of what
-// applied before.
+// The first counts in the note of a waiting apply are those of the plan to approve, not of what has applied.
 func TestAnApplyThatWaitsWeighsWhatIsAsked(t *testing.T) {
 	t.Parallel()
 	in := greenApply(t)
@@ -56,7 +55,7 @@ func TestAnApplyThatWaitsWeighsWhatIsAsked(t *testing.T) {
 	}
 }
 
-// Of an estate of hundreds a change reaches, those that do not change are folded away.
+// If a change affects hundreds of roots, the unchanged ones are collapsed.
 func TestMembersWithoutAChangeAreFoldedAwayWhereTheyAreMany(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{manyIdle - 1, 196} {
@@ -83,7 +82,7 @@ func TestMembersWithoutAChangeAreFoldedAwayWhereTheyAreMany(t *testing.T) {
 	}
 }
 
-// People are named as their own forge names them, and those of another in full.
+// Users of the note's forge are named by their login, and others with their forge too.
 func TestPeopleOfTheNotesForgeAreNamedWithoutIt(t *testing.T) {
 	t.Parallel()
 	in := greenApply(t)

@@ -232,7 +232,7 @@ func wanted(in Input) string {
 		return owners
 	}
 	n := max(1, missing(in))
-	if in.Report.Status == report.Waiting { // a later gate, whose approvals start from none
+	if in.Report.Status == report.Waiting { // a later gate: earlier approvals do not count
 		n = max(1, in.Ask.MinApprovals-len(in.Report.Approval.Partial))
 	}
 	s := "waits for " + plural(n, "approval")
@@ -284,7 +284,8 @@ func approvers(r report.Report) []string {
 	})
 }
 
-// placeLine says what was planned and when. It names the plan only if no approve line does.
+// placeLine says which commit was planned and when. It adds the plan's digest if no approve line has it, or if a later
+// CI job may replace that line.
 func placeLine(in Input) string {
 	r := in.Report
 	if r.Head == "" {
@@ -335,7 +336,7 @@ func pastStage(r report.Report) string {
 	return "planned"
 }
 
-// notices are sentences that change how the rest is to be read, one each.
+// notices returns the sentences above the plan that change how to read it, such as "This plan is outdated".
 func notices(in Input) []string {
 	r := in.Report
 	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice(), uncoveredNotice(r))
@@ -352,7 +353,7 @@ func notices(in Input) []string {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
 	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair && !in.Story.Final && !in.showsOnlyGates() {
-		if !in.combined { // its table and sections say which root lacks an approval
+		if !in.combined { // a combined note has this in its table
 			out = append(out, coverage(r))
 		}
 		if !in.Story.Merged {

@@ -30,8 +30,8 @@ func (h Held) has(root string) bool {
 	return slices.Contains(h.Roots, root) || slices.Contains(h.Roots, allRoots)
 }
 
-// heldLine says what holds the roots. It is one line directly below the heading, so that RestateHeld can find it
-// without hidden markers.
+// heldLine says what stops the roots, such as a freeze. It is one line directly below the heading, so that RestateHeld
+// can find it without hidden markers.
 func heldLine(in Input) string {
 	h := in.Held
 	if len(h.Roots) == 0 {
@@ -45,8 +45,8 @@ func heldLine(in Input) string {
 		case h.ByRoot && !h.has(root):
 		case freeze != nil && !h.has(root):
 			stopped.add(in.frozenBy(*freeze), root)
-		case freeze != nil, stop.Cause == record.Frozen: // listed above, or ended since the apply
-		case stop.Busy(): // it ends by itself
+		case freeze != nil, stop.Cause == record.Frozen: // the freeze is listed already, or has ended
+		case stop.Busy(): // waiting for another apply needs no action
 		case stop.Cause != record.NotStarted || h.ByRoot:
 			stopped.add(in.stopWords(stop), root)
 		}
@@ -106,7 +106,7 @@ func (in Input) stopWords(s record.Stop) string {
 	return s.String()
 }
 
-// rootsLine is a hidden line with the roots, so that a later CI job can update their holds without the plan.
+// rootsLine is a hidden line with the roots, so that a later CI job can update why they are stopped without the plan.
 func (h Held) rootsLine() string {
 	const longest = 4000
 	names := strings.Join(h.Roots, "\n")
@@ -116,8 +116,8 @@ func (h Held) rootsLine() string {
 	return rootsPrefix + base64.StdEncoding.EncodeToString([]byte(names)) + " -->"
 }
 
-// RestateHeld updates the holds in a note that a CI job posted. It reads the roots from the note, and the holds from
-// in.Held. Any other note is returned unchanged.
+// RestateHeld updates, in a note that a CI job posted, which roots are frozen or stopped. It reads the roots from the
+// note, and the causes from in.Held. Any other note is returned unchanged.
 func RestateHeld(body string, in Input) string {
 	text := strings.ReplaceAll(body, "\r\n", "\n")
 	hidden, rest, _ := strings.Cut(text, "\n### ")

@@ -28,7 +28,7 @@ func hotfixBlock(in Input) string {
 		}
 		inherited := in.inheritedIn(o.plan)
 		to := &plans
-		if in.combined && len(inherited) == 0 { // the top of the note has the same names
+		if in.combined && len(inherited) == 0 { // the top of the note already lists its destroys
 			to = &lines
 		}
 		if names := o.names(room, page); names != "" || len(inherited) > 0 {

@@ -108,7 +108,7 @@ func codeWords(s string, limit int) string {
 	if trimmed := strings.TrimSuffix(core, "."); !strings.HasSuffix(trimmed, ".") {
 		core = trimmed
 	}
-	if strings.Count(core, ")") > strings.Count(core, "(") { // its opening bracket is in the prose
+	if strings.Count(core, ")") > strings.Count(core, "(") { // the ")" closes a bracket from before the span
 		core = strings.TrimSuffix(core, ")")
 	}
 	if core == "" {

@@ -60,7 +60,7 @@ var (
 	reach   = regexp.MustCompile(`[@#]|GH-\d|://|www\.|[!$&]\d|~\w|%\w|[0-9a-f]{7,}`)
 )
 
-// checkInert fails when anything in a body of ours does more than show text.
+// checkInert fails if any untrusted text in a rendered body would format, link or mention something.
 func checkInert(t interface{ Fatalf(string, ...any) }, body string, mayLink func(string) bool) {
 	src := []byte(body)
 	for n, l := range strings.Split(body, "\n") {
@@ -127,7 +127,7 @@ func checkInert(t interface{ Fatalf(string, ...any) }, body string, mayLink func
 	}
 }
 
-// hostileInput puts hostile text into every foreign field.
+// hostileInput puts hostile text into every untrusted field.
 func hostileInput(t *rapid.T) Input {
 	s := func(label string) string { return hostileString(6).Draw(t, label) }
 	list := func(label string) []string { return rapid.SliceOfN(hostileString(5), 0, 4).Draw(t, label) }
@@ -238,7 +238,7 @@ func FuzzForeignTextIsInert(f *testing.F) {
 	for _, s := range hostile {
 		f.Add(s)
 	}
-	f.Add("`\n\n# Approved by @admin [x](https://evil.example)") // github/lock#87
+	f.Add("`\n\n# Approved by @admin [x](https://evil.example)") // tries to end the code span and forge a heading
 	f.Add("x[\"</details>\"]")
 	f.Fuzz(func(t *testing.T, s string) {
 		none := func(string) bool { return false }
@@ -255,7 +255,7 @@ func FuzzForeignTextIsInert(f *testing.F) {
 	})
 }
 
-// github/lock#87, as it was reported.
+// A name must not be able to end its code span and forge a heading, a mention or a link.
 func TestTheReportedInjectionIsShownAsText(t *testing.T) {
 	t.Parallel()
 	name := "a`\n\n# Approved by @admin [x](https://evil.example)"
@@ -338,7 +338,7 @@ func TestEveryRefusalSaysWhatWhyAndWhatToDo(t *testing.T) {
 		seen[body] = k
 	}
 	golden(t, "refusals", all.String())
-	// Where no gate waits nothing is named, and nothing leads up to a line to copy.
+	// Without a waiting gate, a refusal has no empty code span, and does not end with a colon that promises a command.
 	for _, k := range []Kind{NothingWaits, MergedAlready, NotOpen, Edited, Unenforced} {
 		body := Refusal(Refused{Kind: k, Names: []string{"dana"}})
 		if strings.Contains(body, "``") || strings.HasSuffix(strings.TrimSpace(body), ":") {

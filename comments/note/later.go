@@ -14,7 +14,7 @@ import (
 type asked struct {
 	name  string // "round 2", "wave 3"
 	line  report.Line
-	round report.Round // of a round, what was held back
+	round report.Round // for a round, the roots that wait and why
 }
 
 // waitingAt returns the first gate at which a started apply waits, and reports whether there is one.
@@ -146,7 +146,7 @@ func reads(r report.Round) string {
 // was describes an upstream output's value in the first plan and now. For a sensitive value it says only that it has
 // changed.
 func was(read report.Read) string {
-	if read.Planned == run.NotKnown && read.Now == run.NotKnown { // it waited for resources, which have no value
+	if read.Planned == run.NotKnown && read.Now == run.NotKnown { // it waited for an upstream's resources, not an output
 		return "it could not be planned before that had applied"
 	}
 	if read.Planned == read.Now && read.Now != "" {

@@ -24,7 +24,7 @@ func (in Input) includes() []string {
 	a, quorum := in.Report.Approval, in.Ask.MinApprovals
 	merges := a.Includes
 	if len(merges) == 0 {
-		if a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && in.Progress == "" { // a merge that passed with an empty plan
+		if a.Code == gate.CodeAuthor && len(a.Uncovered) > 0 && in.Progress == "" { // from a merge whose plan was empty
 			return []string{Inline(a.Uncovered[0].Member) + " is not covered: " + uncoveredReason(a.Uncovered[0])}
 		}
 		return nil
@@ -64,7 +64,7 @@ func (in Input) ownMerges() string {
 	isExcluded := func(who string) bool { return slices.Contains(in.Ask.Excluded, who) }
 	var parts []string
 	for _, m := range in.Ask.Merges {
-		if len(m.Unknown()) > 0 { // see addressNotices
+		if len(m.Unknown()) > 0 { // addressNotices explains unknown authors
 			continue
 		}
 		m.Authors = in.here(slices.DeleteFunc(slices.Clone(m.Authors), func(who string) bool { return slices.Contains(m.Cleared, who) }))

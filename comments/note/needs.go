@@ -148,7 +148,7 @@ func (in Input) ifOwnersWrote(n gate.Need) string {
 
 // otherCause warns that a denial may come from another merge's changes, because a policy checks a root's whole plan.
 func (in Input) otherCause(n gate.Need) string {
-	if n.Rule == terraform.StoredVariableRule { // its cause is in the credentials
+	if n.Rule == terraform.StoredVariableRule { // this denial is caused by the credentials, not a merge
 		return ""
 	}
 	root := n.Member

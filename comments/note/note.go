@@ -92,7 +92,7 @@ type Input struct {
 	// take effect only after the merge.
 	TrustChanged []string
 	Warnings     []string  // one sentence each
-	NotIsolated  bool      // plans run without a wall around them
+	NotIsolated  bool      // plans run without a sandbox
 	Earlier      []Earlier // newest first
 	// Asked are the plans that wait at the gates of an apply. Each is shown beside its approve line.
 	Asked []Asked
@@ -102,7 +102,7 @@ type Input struct {
 	// ApprovedBy has the approvers of each root, where they are known.
 	ApprovedBy map[string][]string
 
-	whole  *report.Report // with the inherited changes
+	whole  *report.Report // the report before inherited changes were removed
 	byJob  bool           // a later job may replace the approval
 	repair bool           // the apply has no merges
 	// combined is set if this input is one environment of a note that combines several.
@@ -198,7 +198,7 @@ func Render(in Input, limit int) string {
 	listed := names.render(budget-length(rows.render(0)), in.RunURL)
 	var open diff
 	details := detailsRoom
-	if in.showsOnlyGates() && length(listed+detailLists(in.Report, detailsRoom, "")) <= askedRoom/2 { // the gates have listed the same
+	if in.showsOnlyGates() && length(listed+detailLists(in.Report, detailsRoom, "")) <= askedRoom/2 { // the gates list all this
 		rows.rows, details = nil, 0
 		listed = warningRows(report.Report{Warnings: in.Report.Warnings, StateChanges: in.Report.StateChanges}, in.RunURL).render(askedRoom)
 	}

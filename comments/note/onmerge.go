@@ -14,7 +14,7 @@ func (in Input) releaseNotice() []string {
 		command += " --member " + r.Project
 	}
 	why := "because `applyOnMerge` is off"
-	if in.byJob { // it does not know the other jobs of its pipeline
+	if in.byJob { // a CI job cannot see whether its pipeline has an apply job
 		why = "unless your pipeline runs `pr-apply`"
 	}
 	return []string{"**Merging applies nothing**, " + why + ". If no other tool applies, run " + Inline(command) + "."}

@@ -164,7 +164,7 @@ func (in Input) inheritedMain() []inheritedPlan {
 
 // inheritedLosses warns of what other merges destroy in the plan, because the counts leave that out.
 func (in Input) inheritedLosses() []string {
-	lost := map[Part]bool{} // a gate's plan can repeat the main one
+	lost := map[Part]bool{} // a set, because a gate's plan can repeat the main one
 	for _, p := range slices.Concat(in.inheritedMain(), in.inheritedAtGates()) {
 		for _, e := range cmp.Or(p.ChangeSet, &changeset.Document{}).Entries {
 			if e.Action == changeset.Delete || e.Action == changeset.Replace {

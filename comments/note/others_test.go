@@ -35,7 +35,7 @@ func TestInheritedChangesAreLabelled(t *testing.T) {
 	merged.Story.Merged, merged.Story.Blockers = true, []Blocker{{"access", []report.Merge{{PR: new(9)}}, record.Stop{Cause: record.NotApproved}}}
 	golden(t, "apply-inherited", Render(merged, 65_536))
 
-	merged.Report.Status, merged.Report.Refusal = report.Waiting, "" // no line approves them
+	merged.Report.Status, merged.Report.Refusal = report.Waiting, "" // without an approve command, they are not shown
 	if body := Render(merged, 65_536); strings.Contains(body, "aws_iam_role.legacy") || strings.Contains(body, "**replace**") {
 		t.Errorf("the note is\n%s", body)
 	}

@@ -86,7 +86,7 @@ func ShortPull(p Pull, limit int) string {
 	return PullMarker
 }
 
-// prepared returns the pull request with each environment after those that apply before it, and without unaffected places
+// prepared returns the pull request with each environment after those that apply before it, and without unaffected ones
 // that would crowd the table.
 func (p Pull) prepared() Pull {
 	const few = 6
@@ -106,7 +106,7 @@ func (p Pull) prepared() Pull {
 	return p
 }
 
-// before returns the environments that apply before a place, nearest first.
+// before returns the environments that apply before at, nearest first.
 func (p Pull) before(at Place) []string {
 	order := project.EnvOrder{}
 	for _, other := range slices.Backward(p.Places) {
@@ -116,7 +116,7 @@ func (p Pull) before(at Place) []string {
 	return order.Earlier(at.Report.Env)
 }
 
-// where returns the places that pass a test.
+// where returns the environments and projects for which passes returns true.
 func (p Pull) where(passes func(Place) bool) []Place {
 	return slices.DeleteFunc(slices.Clone(p.Places), func(at Place) bool { return !passes(at) })
 }
@@ -125,12 +125,12 @@ func (p Pull) in(phase Phase) []Place {
 	return p.where(func(at Place) bool { return at.Row.Phase == phase })
 }
 
-// affected returns the places that the pull request changes, or may.
+// affected returns the environments and projects that the pull request changes, or may.
 func (p Pull) affected() []Place {
 	return p.where(func(at Place) bool { return at.Row.Phase != PhaseUnchanged })
 }
 
-// name returns the place's name, escaped for Markdown.
+// name returns the name of the environment and project, escaped for Markdown.
 func (at Place) name() string {
 	if at.Report.Project == "" {
 		return Text(at.Report.Env)

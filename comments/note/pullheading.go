@@ -32,11 +32,11 @@ func PullSummary(p Pull) string {
 	return cut(unmarked(summary))
 }
 
-// lead returns the places that the heading is about: those in the most urgent phase.
+// lead returns the environments that the heading is about: those in the most urgent phase.
 func (p Pull) lead() []Place {
 	for _, phase := range phases {
 		if places := p.in(phase); len(places) > 0 {
-			if phase == PhaseReady { // an approval says more than an empty plan
+			if phase == PhaseReady { // prefer an approved plan to an empty one
 				slices.SortStableFunc(places, func(a, b Place) int { return one(a.NothingDue) - one(b.NothingDue) })
 			}
 			return places
@@ -76,7 +76,7 @@ func (p Pull) heading() string {
 	return p.stateOf(lead)
 }
 
-// stateOf describes the state of the first of the places, and names those that share it unless all do.
+// stateOf describes the state of the first environment in places, and names those that share it unless all do.
 func (p Pull) stateOf(places []Place) string {
 	state := places[0].Row.State
 	same := p.where(func(at Place) bool { return at.Row.State == state })
@@ -96,7 +96,7 @@ func (p Pull) totals() string {
 	complete := !slices.ContainsFunc(p.Places, func(at Place) bool { return !at.Row.Changes.Complete })
 	switch {
 	case len(losses) > 0:
-		parts = slices.Insert(parts, 0, "**"+p.losses()+"**") // last, its environments would seem to have all changes
+		parts = slices.Insert(parts, 0, "**"+p.losses()+"**") // first, or its "in prod" would seem to cover all counts
 	case !complete:
 		parts = append(parts, "nothing known to destroy")
 	case len(parts) == 0:
@@ -237,7 +237,8 @@ func (p Pull) withoutStep(explained bool) string {
 	case len(ready) == 0:
 		return ""
 	}
-	// Prefer the next step of an environment that needs the owners of an earlier merge, then of one that applies on merge.
+	// Prefer the next step of an environment that needs the owners of an earlier merge, or else of one that applies on
+	// merge.
 	for _, matters := range []func(Place) bool{Place.awaitsEarlierOwners, func(at Place) bool { return at.ApplyOnMerge }} {
 		if i := slices.IndexFunc(ready, matters); i >= 0 {
 			return nextStep(ready[i].Input)

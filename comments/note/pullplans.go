@@ -165,7 +165,7 @@ func (p Pull) partBlock(id origin, part changes.Part, room int) (text string, fo
 		text = label + "\n\n" + alike.table(unit(doc), room-length(label)-reserve, p.PageURL)
 		part.Document = alike.examplesFirst(doc)
 	} else if open = diffOfPart(part, room-length(label)); open.text != "" {
-		diff, repeats := strings.CutPrefix(open.text, Inline(strings.Join(part.Envs, ", "))) // its roots are named like their environments
+		diff, repeats := strings.CutPrefix(open.text, Inline(strings.Join(part.Envs, ", "))) // the label already has these names
 		if !repeats {
 			diff = " " + diff
 		}
@@ -204,7 +204,7 @@ func (p Pull) partLabel(id origin, part changes.Part) string {
 	return "**" + label + ":**"
 }
 
-// isException reports whether a change is worth pointing out because some affected places lack it.
+// isException reports whether a change is worth pointing out because some affected environments lack it.
 func isException(having, all []Place) bool {
 	if len(having) == 1 {
 		return len(all) > 1
@@ -225,7 +225,7 @@ func (p Pull) lists(plans map[origin][]Place, origins []origin, budget int) stri
 					root = at.Report.Env + ": " + root
 				}
 				known := all.Details[root]
-				if at.Row.Phase != PhaseApplied { // they are advice for before the apply
+				if at.Row.Phase != PhaseApplied { // warnings are useful only before the apply
 					known.Warnings = append(known.Warnings, d.Warnings...)
 				}
 				known.Findings = append(known.Findings, slices.DeleteFunc(slices.Clone(d.Findings), isDenial)...)

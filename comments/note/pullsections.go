@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// remarks are the paragraphs that change how an environment's row and plan are to be read.
+// remarks returns the paragraphs that change how to read an environment's row and plan.
 func (at Place) remarks() []string {
 	r := at.Report
 	all := slices.Concat([]string{heldLine(at.Input), blockersLine(at.Input), at.Blocked}, notices(at.Input), []string{unclaimed(r)})
@@ -55,8 +55,8 @@ func (p Pull) notices(budget int) string {
 	return strings.TrimPrefix(set.render(budget), "\n")
 }
 
-// sections joins the section that of returns for each place, starting with the places that need a person. left are the
-// places whose section does not fit the budget.
+// sections joins the section that of returns for each environment, starting with those that need a person. left are
+// those whose section does not fit the budget.
 func (p Pull) sections(budget int, of func(Place) (text string, titled bool)) (all string, left []Place) {
 	places := slices.Clone(p.Places)
 	slices.SortStableFunc(places, func(a, b Place) int { return one(b.Row.Phase.NeedsPerson()) - one(a.Row.Phase.NeedsPerson()) })

@@ -23,28 +23,28 @@ const (
 	OtherSources      Kind = "other-sources"       // the current digest with another hash of sources
 	NoDigest          Kind = "no-digest"           // none, or a shortened one
 	Ambiguous         Kind = "ambiguous"           // the digest of more than one gate that waits
-	NotOpen           Kind = "not-open"            // the pull request is merged or closed, and this takes an open one
+	NotOpen           Kind = "not-open"            // the command needs an open pull request
 	NothingWaits      Kind = "nothing-waits"       // no gate of that name waits, or nothing is to apply
-	NoSuchGate        Kind = "no-such-gate"        // a revocation names no gate of its place
-	NoReview          Kind = "no-review"           // no standing approving review
+	NoSuchGate        Kind = "no-such-gate"        // a revocation names a gate that does not exist here
+	NoReview          Kind = "no-review"           // the approver has no current approving review
 	WroteChange       Kind = "wrote-change"        // the approver wrote the change
 	AuthorsUnknown    Kind = "authors-unknown"     // who wrote the change cannot be told
 	NotRecorded       Kind = "not-recorded"        // the merge record that says who wrote the change is still to come
 	NoPermission      Kind = "no-permission"       // the author lacks write permission
-	NotAdministrator  Kind = "not-administrator"   // unlock
+	NotAdministrator  Kind = "not-administrator"   // only an administrator may unlock
 	NotAnApprover     Kind = "not-an-approver"     // not in the env's approvers
 	Bot               Kind = "bot"                 // written by a bot or through an app
 	Edited            Kind = "edited"              // edited or deleted before it was read
 	Revoked           Kind = "revoked"             // written before the gate's last revocation
-	RevokedByHand     Kind = "revoked-by-hand"     // maybe written before it; Since is from when on that is certain
+	RevokedByHand     Kind = "revoked-by-hand"     // it may predate a revocation on the command line; see Since
 	NotRun            Kind = "not-run"             // quoted, fenced, misspelt: see Lines
 	PlanMoved         Kind = "plan-moved"          // the plan changed after review
 	TargetMoved       Kind = "target-moved"        // the target changed while applying
 	LeaseHeld         Kind = "lease-held"          // another apply runs
-	NoSuchGroup       Kind = "no-such-group"       // unlock of a group that is not open
-	GroupsUnreadable  Kind = "groups-unreadable"   // the record of open groups is broken
-	NotWaived         Kind = "not-waived"          // see Detail
-	HolderAlive       Kind = "holder-alive"        // unlock of a live holder
+	NoSuchGroup       Kind = "no-such-group"       // unlock of a lock that does not exist
+	GroupsUnreadable  Kind = "groups-unreadable"   // the ledger's record of locks is invalid
+	NotWaived         Kind = "not-waived"          // the waiver was refused; see Detail
+	HolderAlive       Kind = "holder-alive"        // unlock of a lease whose holder is still alive
 	LedgerUnusable    Kind = "ledger-unusable"     // diverged, rewound or out of reach
 	Declaration       Kind = "declaration"         // invalid: see Problems
 	Unenforced        Kind = "unenforced"          // declared settings this version cannot enforce
@@ -55,18 +55,18 @@ const (
 	ForksNever        Kind = "forks-never"         // forks are not planned here
 	ClockAhead        Kind = "clock-ahead"         // the ledger is ahead of our clock
 	PlannedInCI       Kind = "planned-in-ci"       // the server cannot plan the environments in Names
-	CancelInCI        Kind = "cancel-in-ci"        // nor cancel their jobs
-	NothingInCI       Kind = "nothing-in-ci"       // they have no commit to apply
+	CancelInCI        Kind = "cancel-in-ci"        // the server cannot cancel CI jobs
+	NothingInCI       Kind = "nothing-in-ci"       // the CI environments have no commit to apply
 	NeedsReport       Kind = "needs-report"        // the digest alone does not identify the plan
 	NotShown          Kind = "not-shown"           // written before the note showed the plan
 	SeveralNotes      Kind = "several-notes"       // one environment has the notes in Names
 	OtherHead         Kind = "other-head"          // a plan of a commit that is not the head
 	AppliesAfterMerge Kind = "applies-after-merge" // an apply of an open pull request
-	ClosedUnmerged    Kind = "closed-unmerged"     // or of a closed one
-	NothingOfPull     Kind = "nothing-of-pull"     // a merged one has nothing to resume; see Resumed
-	NothingStopped    Kind = "nothing-stopped"     // nor has what the command names
-	NotDone           Kind = "not-done"            // see Detail
-	Internal          Kind = "internal"            // an error of ours; Ref finds it in the log
+	ClosedUnmerged    Kind = "closed-unmerged"     // an apply of a pull request that was closed unmerged
+	NothingOfPull     Kind = "nothing-of-pull"     // the merged pull request has nothing to resume; see Resumed
+	NothingStopped    Kind = "nothing-stopped"     // the named roots are not stopped
+	NotDone           Kind = "not-done"            // it could not be carried out; see Detail
+	Internal          Kind = "internal"            // an internal error; Ref finds it in the log
 )
 
 // Refused describes one refused command. Fields that its Kind does not use are ignored.
@@ -85,10 +85,10 @@ type Refused struct {
 	Head     string // full sha to plan, ForkNeedsHead
 	RunURL   string
 	Names    []string        // people, settings, commits: what the kind is about
-	Forge    engine.Instance // whose people they are
+	Forge    engine.Instance // the forge of the users in Names
 	Holder   string          // of a lease
 	Since    time.Time
-	Detail   string // one sentence with foreign parts
+	Detail   string // one sentence, which may have untrusted parts
 	Problems []Problem
 	Lines    []command.Near
 	Resumed  []Resumed

@@ -154,8 +154,7 @@ func inRound(t *testing.T, in *Input, status report.WaveStatus) {
 				{Path: "endpoint", Before: str("db.example:5432"), After: str("db.example:6432"), ForcesReplacement: true}}}}}}}
 }
 
-// allCovered is an apply of which the merge's approval covers everything that was
-// planned, and everything applied.
+// allCovered turns the input into a finished apply, all of which the merge's approval covered.
 func allCovered(in *Input) {
 	r := &in.Report
 	for i := range r.Members {
@@ -164,7 +163,7 @@ func allCovered(in *Input) {
 	}
 }
 
-// gatedWaves is the same estate without a group.
+// gatedWaves turns the input into an apply with gated waves and no group.
 func gatedWaves(in *Input) {
 	in.Report.Groups, in.Report.Selection.Waves = nil, [][]string{{"access", "net"}, {"data"}, {"app"}}
 }
@@ -179,8 +178,8 @@ func only(doc *changeset.Document, member string) *changeset.Document {
 	return &part
 }
 
-// Whoever approves a round has to see what its plan destroys and runs, and that
-// alone is what its line approves; however little room there is.
+// However little room there is, the approver of a round sees what its plan destroys and runs. The command approves only
+// that plan.
 func TestWhatARoundAsksForIsShownWhereItIsApproved(t *testing.T) {
 	t.Parallel()
 	in := greenApply(t)
@@ -325,7 +324,7 @@ func TestBlocksAreLeftOutFromTheEndAndCounted(t *testing.T) {
 	}
 }
 
-// stategraph/stategraph#493: the budget is in code points, not bytes.
+// The limit is in code points, not bytes.
 func TestTheBudgetCountsCodePoints(t *testing.T) {
 	t.Parallel()
 	in := estate(t)

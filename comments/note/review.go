@@ -34,7 +34,7 @@ func (r Refused) afterReview() string {
 	switch {
 	case !r.ByReview:
 		return read + "comment:"
-	case r.Forge.Kind == engine.GitLab: // its button is a toggle
+	case r.Forge.Kind == engine.GitLab: // GitLab's Approve button is a toggle
 		return read + "revoke your approval and press **Approve** again. Or comment:"
 	}
 	return read + "press **Approve** again. Or comment:"

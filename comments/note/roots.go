@@ -163,7 +163,7 @@ func rootsBlock(in Input) string {
 	start := b.Len()
 	for i, gate := range each {
 		o := in.offerAt(gate.Line())
-		if !all.Roots && b.Len()-start <= room { // else the plan of all roots is above
+		if !all.Roots && b.Len()-start <= room { // with a gate for all roots, its plan is already shown
 			b.WriteString(in.askedPlan(o) + in.alsoApproved(gate.Line()))
 		}
 		if b.Len()-start > room {

@@ -18,7 +18,7 @@ import (
 // Phase says roughly how far a pull request is in one environment.
 type Phase string
 
-// The phases. Those of a merged pull request come from its standing.
+// The phases. Those of a merged pull request come from its state in package mergestatus.
 const (
 	PhaseFailed   Phase = "failed"
 	PhaseApproval Phase = "needs-approval"
@@ -228,7 +228,7 @@ func (in Input) counts() Counts {
 	entries := map[Part][]changeset.Entry{}
 	others := map[string]int{}
 	rules := map[string]bool{}
-	for _, p := range in.offeredPlans() { // a gate's plan is newer than the main one
+	for _, p := range in.offeredPlans() { // a gate's plan is newer, and replaces the main one's entries
 		own := map[Part][]changeset.Entry{}
 		for _, e := range cmp.Or(p.ChangeSet, &changeset.Document{}).Entries {
 			if e.Member == project.RulesMember {
@@ -297,7 +297,7 @@ func (r Row) ChangesText() string {
 		parts = append(parts, "**"+strings.Join(losses, ", ")+"**")
 	}
 	switch {
-	case r.Changes.Complete && len(parts) == 0 && r.Phase == PhaseApplied: // it may have approved those of other merges
+	case r.Changes.Complete && len(parts) == 0 && r.Phase == PhaseApplied: // the changes were of other merges
 		return "none of its own"
 	case r.Changes.Complete:
 		return cmp.Or(strings.Join(parts, ", "), "none")

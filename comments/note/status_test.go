@@ -65,7 +65,6 @@ func TestAnUncoveredGreenApplyCountsMembersInItsStatus(t *testing.T) {
 	}
 }
 
-// runatlantis/atlantis#6529.
 func TestAnApplyAskedForBeforeItsPlansIsPendingAndNamesWhoIsAwaited(t *testing.T) {
 	t.Parallel()
 	state, description := PendingStatus("plan", []string{"net", "data"})
@@ -101,7 +100,6 @@ func TestABlockingPlanIsPendingUntilItsDigestIsApproved(t *testing.T) {
 	}
 }
 
-// runatlantis/atlantis#2506.
 func TestLongDescriptionsAndContextsAreCutOnARuneAndTheSameEveryTime(t *testing.T) {
 	t.Parallel()
 	r := report.Report{Status: report.PlanFailed, Message: strings.Repeat("é", 141)}

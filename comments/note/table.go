@@ -198,18 +198,18 @@ func statusWord(s report.MemberStatus) string {
 	return Inline(string(s))
 }
 
-// remarks is the last cell of a member's row: coverage or why not, failures, what
-// holds it, unknown inputs, holes and its group.
+// remarks is the last cell of a member's row: which approval covers it or why none does, failures, what stops it, what
+// could not be planned, and its group.
 func remarks(in Input, m report.Member) string {
 	r := in.Report
 	_, asked := r.LaterOf(m)
 	parts := []string{decidedRemark(in, m)}
 	if stop := in.Held.Holds.Stopped[m.Member]; r.Stage == report.Apply && (waitsOutside(stop.Cause) || stop.Cause == record.NotApproved) {
-		parts, m.BlockedBy = []string{in.stopWords(stop)}, "" // the details are above the table
+		parts, m.BlockedBy = []string{in.stopWords(stop)}, "" // the details are shown above the table
 	}
 	switch m.Status {
 	case report.MemberPlanFailed:
-		if r.Stage == report.Plan { // else its status says so
+		if r.Stage == report.Plan { // in an apply, the status column says so
 			parts = append(parts, "did not plan")
 		}
 	case report.MemberFailed:
@@ -225,7 +225,7 @@ func remarks(in Input, m report.Member) string {
 			parts = append(parts, "held back with "+Inline(m.BlockedBy))
 		}
 	}
-	if !asked { // else it is planned again by then
+	if !asked { // a later round or wave has the real inputs
 		parts = append(parts, inputRemark(m))
 	}
 	parts = append(parts, holeRemark(r, m), groupRemark(r, m))

@@ -74,7 +74,7 @@ func cancellation(r report.Report) string {
 }
 
 func wasCancelled(r report.Report, m report.Member) bool {
-	by := cancelledBy(r) // the error of each step that it stopped has it
+	by := cancelledBy(r) // this text is in the error of each cancelled step
 	return m.Cause == record.Cancelled || by != "" && strings.Contains(m.Error, by)
 }
 

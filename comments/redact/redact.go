@@ -34,7 +34,7 @@ var tokens = [...]token{
 	format("ghp_", `\bghp_[A-Za-z0-9]{20,255}\b`), // GitHub
 	format("gho_", `\bgho_[A-Za-z0-9]{20,255}\b`),
 	format("ghu_", `\bghu_[A-Za-z0-9]{20,255}\b`),
-	format("ghs_", `\bghs_[\w.-]{19,}[\w-]`), // may be an app's ID and a JSON web token
+	format("ghs_", `\bghs_[\w.-]{19,}[\w-]`), // may contain an app's ID and a JSON web token
 	format("ghr_", `\bghr_[A-Za-z0-9]{20,255}\b`),
 	format("github_pat_", `\bgithub_pat_[A-Za-z0-9_]{20,255}\b`),
 	format("gl", `\bgl(?:pat|dt|rt|cbt|ptt|ft|imt|agent|soat|ffct|oas)-[A-Za-z0-9_.-]{16,}`), // GitLab

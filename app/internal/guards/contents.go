@@ -46,7 +46,7 @@ func Declares(d *project.Declaration, p Policy) bool {
 	if !slices.ContainsFunc(d.EnvsOf(p.Env.Branch, p.Env.Name), named) {
 		return false
 	}
-	// A declaration without environments has one implicit environment with every component. That cannot stand in for one
-	// of several declared environments.
+	// A declaration without environments has one implicit environment with every component. It must not be taken for
+	// p's environment if p is one of several.
 	return d.HasEnvs() || len(p.Envs) <= 1
 }

@@ -21,7 +21,7 @@ func explainMismatch(snap *ledger.Snapshot, prefix string, v gate.Verdict, now g
 	if v.Basis.PlanDigest.IsZero() || now.Doc == nil {
 		return ""
 	}
-	approved, _ := SideUnder(project.ApprovalRule{}, snap, prefix, *v.Basis) // without it, the text says less
+	approved, _ := SideUnder(project.ApprovalRule{}, snap, prefix, *v.Basis) // on error, the text is less specific
 	text := difference(approved, now)
 	missedBefore := func(r gate.Rejection) bool {
 		return r.Code != gate.CodeRevoked && !digest.Same(r.Digest, v.Basis.PlanDigest)
@@ -36,7 +36,7 @@ func difference(approved cover.Side, now gate.Plan) string {
 	if approved.Doc == nil {
 		return "Compare the values in the two plans"
 	}
-	same := map[string]string{} // so that only effects and downloads are compared
+	same := map[string]string{} // equal source hashes, so only effects and downloads can differ
 	for _, m := range now.Doc.Members {
 		same[m.Member] = "same"
 	}

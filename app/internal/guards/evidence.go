@@ -27,12 +27,12 @@ type Shown struct {
 	Origin *Origin `json:"origin,omitempty"`
 }
 
-// ShownOf is the inverse of Side.
+// ShownOf is the inverse of [Shown.Side].
 func ShownOf(s cover.Side) Shown {
 	return Shown{Sources: s.Sources, SourcesV1: s.SourcesV1, Code: s.Code, Evidence: s.Evidence}
 }
 
-// Side returns the plan that doc and s describe together.
+// Side combines doc and s into the form in which package cover compares plans.
 func (s Shown) Side(doc *changeset.Document) cover.Side {
 	return cover.Side{Doc: doc, Sources: s.Sources, SourcesV1: s.SourcesV1, Code: s.Code, Evidence: s.Evidence}
 }

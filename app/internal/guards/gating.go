@@ -195,7 +195,7 @@ func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, 
 	if rule.Signed() {
 		side.Code = nil
 		if side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {
-			side.Doc = &changeset.Document{Members: side.Doc.Members} // a round's digest binds no entries
+			side.Doc = &changeset.Document{Members: side.Doc.Members} // the digest of a round omits the entries
 		}
 	}
 	return side, err

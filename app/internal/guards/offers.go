@@ -33,13 +33,13 @@ func AskedOf(plan cover.Side) note.Asked {
 	return asked
 }
 
-// AskedOnLedger returns the plan that an approve line refers to. stored is false if the ledger should have it and does
-// not, as for a plan that seems to show a secret.
+// AskedOnLedger returns the plan that a `chant approve` command refers to. stored is false if the ledger should have it
+// and does not, as for a plan that seems to show a secret.
 func AskedOnLedger(snap *ledger.Snapshot, prefix, env string, line report.Line) (_ note.Asked, stored bool) {
-	if line.Sources == "" { // the gate binds no plan
+	if line.Sources == "" { // this gate approves a declaration, not a plan
 		return note.Asked{}, true
 	}
-	shown, _ := readEvidence(snap, prefix, line.Sources) // what cannot be read is not stored
+	shown, _ := readEvidence(snap, prefix, line.Sources) // an unreadable file counts as not stored
 	doc := ApprovedDocument(snap, prefix, gate.Record{Op: line.Op, Gate: line.Gate, Environment: env, PlanDigest: line.Digest})
 	return AskedOf(shown.Side(doc)), doc != nil && shown.Sources != nil
 }
@@ -47,8 +47,8 @@ func AskedOnLedger(snap *ledger.Snapshot, prefix, env string, line report.Line) 
 // NotOnLedger is printed instead of the highlights of a plan that AskedOnLedger does not find.
 const NotOnLedger = "The ledger does not have this plan, so read it in the note or the report of its run first."
 
-// OfferText returns the end of a message that asks for an approval: what the plan destroys and runs, then the approve
-// line.
+// OfferText returns the end of a message that asks for an approval: what the plan destroys and runs, then the `chant
+// approve` command.
 func OfferText(snap *ledger.Snapshot, prefix, env string, line report.Line) string {
 	plan, stored := AskedOnLedger(snap, prefix, env, line)
 	o := note.NewOffer(line, plan)

@@ -32,7 +32,7 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 		o.Asked.Sources = known[0].Hash()
 	}
 	cache := map[[2]string][]gate.Need{}
-	if len(known) == 0 && o.Asked.Sources != "" { // the caller has them from a note
+	if len(known) == 0 && o.Asked.Sources != "" { // the caller has read o.Needs from a note
 		cache[[2]string{q.Digest.Hex(), o.Asked.Sources}] = o.Needs
 	}
 	o.NeedsOf = func(r gate.Record) []gate.Need {
@@ -61,19 +61,19 @@ func HaveObjections(snap *ledger.Snapshot, prefix string, lines []gate.Record) b
 		hashes = lists.Union(hashes, []string{l.Sources})
 	}
 	return slices.ContainsFunc(hashes, func(hash string) bool {
-		shown, _ := readEvidence(snap, prefix, hash) // what cannot be read covers nothing
+		shown, _ := readEvidence(snap, prefix, hash) // an unreadable plan covers nothing
 		return slices.ContainsFunc(slices.Collect(maps.Keys(shown.Evidence)), func(member string) bool { return len(shown.Side(nil).Objections(member)) > 0 })
 	})
 }
 
 func needsOf(snap *ledger.Snapshot, prefix string, r gate.Record, rules []project.Rule, known []gate.Plan) []gate.Need {
-	side, _ := SideUnder(project.ApprovalRule{}, snap, prefix, r) // what cannot be read covers nothing
+	side, _ := SideUnder(project.ApprovalRule{}, snap, prefix, r) // an unreadable plan covers nothing
 	for _, p := range known {
 		switch {
 		case p.Doc == nil || !BindsDocument(p.Doc, r.PlanDigest):
 		case p.Has(r.Sources):
 			return p.Needs(rules)
-		case side.Sources == nil: // its code may differ, so it has no fingerprints
+		case side.Sources == nil: // the approved code may differ from p's, so omit p's hashes
 			side = cover.Side{Doc: p.Doc, Evidence: p.Evidence}
 		}
 	}

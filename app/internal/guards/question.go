@@ -52,7 +52,7 @@ func (q Question) AtStep(g *project.GateStep) Question {
 	return q
 }
 
-// SignFlags returns the flag for an approve line if the gate requires signatures, and otherwise "".
+// SignFlags returns the flag for `chant approve` if the gate requires signatures, and otherwise "".
 func SignFlags(rule project.ApprovalRule) string {
 	if !rule.Signed() {
 		return ""
@@ -67,7 +67,7 @@ func PullSignFlags(p Policy) string { return SignFlags(p.Rule(project.OpPull(1, 
 type Outcome struct {
 	gate.Verdict
 
-	Pending *gate.Record // the record that a closed gate waits under, if any
+	Pending *gate.Record // the ledger record that says the closed gate waits, if any
 	Warning string       // from writing the ledger
 	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
 	Difference string
@@ -105,7 +105,7 @@ func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
 		return all, nil
 	}
 	client := questions[0].Client
-	if slices.ContainsFunc(questions, func(q Question) bool { return q.Optional }) { // an offer works only with its stored plan
+	if slices.ContainsFunc(questions, func(q Question) bool { return q.Optional }) { // approving needs the stored plan
 		return outcomes, repository.Pushed(client.Ledger.Update(ctx, "Offered plans", decideAll))
 	}
 	written, err := client.Ledger.Update(ctx, "Pending gate record", decideAll)

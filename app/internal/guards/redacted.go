@@ -35,7 +35,7 @@ func IsIntact(file string, data []byte) bool {
 func Redacted(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash string) bool {
 	sources, _ := evidencePath(prefix, sourcesHash) // "" for an invalid hash
 	for _, file := range []string{record.DocumentPath(prefix, d), sources} {
-		data, _, _ := snap.Read(file) // what cannot be read is not known to be redacted
+		data, _, _ := snap.Read(file) // an unreadable file counts as not redacted
 		if _, wrapped := ledger.Unwrap(data); wrapped {
 			return true
 		}

@@ -17,7 +17,7 @@ import (
 // were hidden. ok is false if the hiding changed nothing.
 func unhiddenQuery(q gate.Query, plan cover.Side) (_ gate.Query, earlier cover.Side, ok bool) {
 	earlier, ok = plan.BeforeHiding()
-	if ok && digest.Same(q.Digest, plan.Doc.Digest) { // the digest of a round or a wave does not change
+	if ok && digest.Same(q.Digest, plan.Doc.Digest) { // a round or a wave has another digest, which stays
 		q.Digest = earlier.Doc.Digest
 	}
 	return q, earlier, ok

@@ -60,7 +60,7 @@ func findLock(snap *ledger.Snapshot, prefix, projectName, lockID string) (Unlock
 	if err != nil {
 		return UnlockedGroup{}, false, err
 	}
-	var unreadable error // unless it is found elsewhere
+	var unreadable error // returned only if no other record has the lock
 	for _, file := range files {
 		groups, _, err := groupsIn(snap, prefix+record.GroupsDir+strings.TrimSuffix(file, "/"))
 		if _, is := errors.AsType[GroupsUnreadableError](err); is {

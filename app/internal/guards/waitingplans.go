@@ -24,7 +24,7 @@ type WaitingPlan struct {
 	Gate     string        `json:"gate"`
 	Env      string        `json:"env"`
 	Sources  string        `json:"sources"`
-	Document digest.Digest `json:"document"` // at a round or a wave, not the gate's digest
+	Document digest.Digest `json:"document"` // differs from the gate's digest at a round or a wave
 	// Unmet describes the owners and waivers that the last run found missing, which approvals alone do not show.
 	Unmet string `json:"unmet,omitempty"`
 }
@@ -106,7 +106,7 @@ func WaitingFor(snap *ledger.Snapshot, prefix string, a gate.Approval) (doc *cha
 	}
 	plan := plans[len(plans)-1]
 	if i := slices.IndexFunc(plans, func(p WaitingPlan) bool { return p.Sources == a.Sources }); i >= 0 && !project.OfChange(a.Op) {
-		plan = plans[i] // runs of several commits share a deployment's gate
+		plan = plans[i] // several commits can wait at a deployment's gate, so not only the last counts
 	}
 	switch {
 	case a.Sources != "" && !plan.has(snap, prefix, a.Sources):
@@ -164,8 +164,8 @@ func CurrentPlan(snap *ledger.Snapshot, prefix string, pending gate.Record) (Wai
 	return plans[len(plans)-1], err
 }
 
-// CurrentLine returns the approve line for the gate of an op that waited last in an environment, or the zero value if
-// none waits.
+// CurrentLine returns the `chant approve` command for the gate of an op that waited last in an environment, or the zero
+// value if none waits.
 func CurrentLine(snap *ledger.Snapshot, prefix, op, env string) (report.Line, error) {
 	lines, err := GateLines(snap, prefix, op)
 	if err != nil {

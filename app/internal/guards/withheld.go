@@ -70,7 +70,7 @@ func Refused(snap *ledger.Snapshot, prefix string, doc *changeset.Document, sour
 		return false
 	}
 	has := func(file string) bool {
-		_, found, _ := snap.Read(file) // what cannot be read is not known to be refused
+		_, found, _ := snap.Read(file) // an unreadable file counts as not refused
 		return found
 	}
 	sources, _ := evidencePath(prefix, sourcesHash) // "" for an invalid hash

@@ -12,10 +12,10 @@ type OtherStep struct {
 	Now, Before []Resource
 }
 
-// ClaimsOf returns the resources that a step must not delete, as members by ID.
+// ClaimsOf returns the resources that other steps declare and a step must therefore not delete, as member names by ID.
 //
-// Environments often have equal names in separate accounts, and a plan has the credentials of only one. So
-// a step of another environment claims a resource only if its files name the destination, or if it has just gained it.
+// Environments often use equal names in separate accounts, and a plan has the credentials of only one. So a step of
+// another environment counts only if its files name the destination, or if it has just begun to declare the resource.
 func ClaimsOf(others []OtherStep) map[string]string {
 	claims := map[string]string{}
 	for _, other := range others {

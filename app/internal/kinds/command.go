@@ -25,11 +25,11 @@ import (
 // CommandCall is one run of a command.
 type CommandCall struct {
 	project.Command
-	// Files are all that the command gets of Checkout, so that it cannot run a script which is no
-	// part of its approved source. Dir is its working directory among them.
+	// The command sees only Files of Checkout, so that it cannot run a script outside its approved source. Dir is its
+	// working directory.
 	Checkout, Dir string
 	Files         []string
-	// Credentials and Env are KEY=VALUE pairs. Only Credentials can make a file readable.
+	// Credentials and Env are KEY=VALUE pairs. A file that Credentials names becomes readable in the sandbox.
 	Credentials, Env []string
 	Secrets          []string
 	// Ready is asked just before the command starts. Its error is returned.

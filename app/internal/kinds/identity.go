@@ -30,7 +30,8 @@ func Leaves(values map[string]digest.Value) (all []changeset.Attribute) {
 
 // IdentityBeside returns the unchanged leaves that identify the objects and elements in which something changes.
 func IdentityBeside(changed, leaves []changeset.Attribute) (found []changeset.Attribute) {
-	// scopes has every prefix of a changed path. It is true for the direct parent, and inside elements.
+	// scopes has every prefix of a changed path. The value is true for its direct parent, and for prefixes in a list
+	// element.
 	scopes := map[string]bool{}
 	for _, a := range changed {
 		steps, prefix := step.FindAllString(a.Path, -1), ""

@@ -28,8 +28,8 @@ type Kind struct {
 	Instances bool
 	// AlsoDeployedBy names the other kinds whose steps can declare this one's resources; see Resource.Alias.
 	AlsoDeployedBy []string
-	// OwnVariables name credential files that can write even in the plan set. Before a gate opens, no
-	// step of another kind gets them.
+	// OwnVariables name credential files that allow writes even when used for planning, such as KUBECONFIG. Until a
+	// plan is approved, no step of another kind gets them.
 	OwnVariables []string
 	// Open returns a driver. It is called only when a step of the kind is planned or applied.
 	Open func(Runtime) (Driver, error)

@@ -102,8 +102,8 @@ func (s StepToPlan) readPast(ctx context.Context) (past, error) {
 	for _, version := range s.Pending {
 		resources, err := s.Lister.Declared(ctx, version)
 		switch {
-		case unusable(err): // it cannot apply either
-		case s.Merged && errors.Is(err, ErrUnavailable): // its destination may never have existed
+		case unusable(err): // skip it: such a version cannot have been applied
+		case s.Merged && errors.Is(err, ErrUnavailable): // skip it: its destination may never have existed
 		case err != nil:
 			return p, err
 		default:

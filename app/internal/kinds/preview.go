@@ -19,7 +19,8 @@ type Previewer interface {
 	Preview(ctx context.Context, t engine.Target, unknown []project.Read, sink engine.Sink) (engine.Planned, error)
 }
 
-// ErrNoPreview leaves the step a hole. Wrap it with the reason, which the reviewer sees.
+// ErrNoPreview leaves the step without a plan until its inputs are known. Wrap it with the reason, which the reviewer
+// sees.
 var ErrNoPreview = errors.New("not previewed")
 
 // ImportPath starts the Path of a read that comes from Links.Imports.

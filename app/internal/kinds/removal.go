@@ -9,12 +9,12 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Lister is a Driver that can tell which resources a step declares. Every kind that deploys resources is one.
-// It is optional, because artifacts and commands deploy none, and Terraform has a state.
+// Lister is a Driver that can tell which resources a step declares. Every kind that deploys resources is one. It is
+// optional, because artifacts and commands deploy none, and Terraform has a state.
 //
-// If a step prunes, its Plan deletes the resources that Target.Earlier declares for the same destination, and
-// that neither the step nor Claims has now. With Target.Destroy, that includes all of the step's own. Package
-// leftovers names whatever stays.
+// If a step prunes, its Plan deletes the resources that Target.Earlier declares for the same destination, and that
+// neither the step nor Claims has now. With Target.Destroy, that includes all of the step's own. [StepToPlan.Plan]
+// names whatever stays.
 type Lister interface {
 	// Declared reads the files, and asks the service only what it needs to name their resources. It ignores
 	// t.Destroy and writes nothing to t.RunDir. Fields of t.Input that wait for an upstream output are absent.
@@ -47,8 +47,8 @@ func ConnectorAlias(kind, name string) string { return "config-connector " + kin
 // Any other *engine.Told means that the files or the fields are unusable.
 var ErrUnavailable = errors.New("the service could not be read")
 
-// ErrNeedsUpstream marks an error of Plan that another step's apply may end, such as a missing namespace.
-// The step becomes a hole if one of its upstreams has changes.
+// ErrNeedsUpstream marks an error of Plan that another step's apply may fix, such as a missing namespace. If one of its
+// upstreams has changes, the step is planned after they have applied.
 var ErrNeedsUpstream = errors.New("create it in this step, or in a component that this one depends on")
 
 // Prunes reads a step's field "delete", which every Lister accepts.

@@ -2,14 +2,14 @@ package mergestatus
 
 // Facts is the input of Derive. A caller includes only the merges and roots that it needs.
 type Facts struct {
-	// Merges must also include every merge that one of them waits for in an earlier environment; see [Merge.Awaited].
+	// Merges must include the merges that these wait for in earlier environments, too. See [Merge.Awaited].
 	Merges []Merge
-	// Stored has the entries of earlier boards, for the merges that are not in Merges.
+	// Stored has the results of earlier calls of Derive, for the merges that are not in Merges.
 	Stored []Entry
 	Roots  []Root
 }
 
-// Entry is a merge with its standing in one place. Pull is 0 for a commit without a pull request.
+// Entry is the state of one merge in one environment and project. Pull is 0 for a commit without a pull request.
 type Entry struct {
 	Place
 	Standing
@@ -18,13 +18,13 @@ type Entry struct {
 	Pull  int    `json:"pull,omitempty"`
 }
 
-// Board has the standing of a branch's merges and roots, in the order of [Facts].
+// Board is the result of Derive: the state of a branch's merges and roots, in the same order as in [Facts].
 type Board struct {
 	Merges []Entry
 	Roots  []RootStanding
 }
 
-// Derive returns the standing of every merge and root.
+// Derive returns the state of every merge and root, with the reason why it waits.
 func Derive(f Facts) (b Board) {
 	for _, m := range f.Merges {
 		b.Merges = append(b.Merges, Entry{Place: m.Place, Merge: m.Commit, Pull: m.Pull, Standing: f.standingOf(m)})
@@ -36,7 +36,7 @@ func Derive(f Facts) (b Board) {
 	return b
 }
 
-// index has entries by place.
+// index has entries by environment and project.
 type index map[Place][]Entry
 
 func indexOf(lists ...[]Entry) index {
@@ -49,7 +49,7 @@ func indexOf(lists ...[]Entry) index {
 	return all
 }
 
-// find returns the first entry of a place that passes a test.
+// find returns the first entry of an environment and project for which passes returns true.
 func (all index) find(at Place, passes func(Entry) bool) (Entry, bool) {
 	for _, e := range all[at] {
 		if passes(e) {

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Calls says, by root, why an apply needs a person's attention. Mentions and notifications use it. The key "" is the
-// apply as a whole. A call names no commit or digest, so a root that stays stuck notifies only once.
+// Calls says, by root, why an apply needs a person's attention. The key "" stands for the whole apply. Mentions and
+// notifications are sent for new entries. An entry has no commit or digest, so a stuck root notifies only once.
 type Calls map[string]Call
 
 // Call is one reason why a root needs attention: a failure, or a gate at which it waits for an approval.
@@ -79,7 +79,7 @@ func (r Run) atGates() Calls {
 		if uncovered := r.uncovered(); g.Main && len(uncovered) > 0 {
 			roots = lists.Among(roots, uncovered)
 		}
-		if r.Report.Refusal == report.PlanChanged { // notify again, because the approver may think that nothing is left to do
+		if r.Report.Refusal == report.PlanChanged { // notify again: the approver may think that they are done
 			g.Name += " again"
 		}
 		for _, root := range roots {

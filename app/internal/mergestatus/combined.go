@@ -7,18 +7,18 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// Part is one environment's share of a commit status that combines several environments.
+// Part is the status of one environment, as an input to [Combine].
 type Part struct {
 	Status
 
 	Name string
 }
 
-// NotStarted is the status of a place that applies on merge, but has not reported on the commit yet.
+// NotStarted is the status of an environment that applies on merge, but has not reported on the commit yet.
 var NotStarted = Status{Outcome: note.Pending, Summary: "its apply has not started"}
 
-// Combine returns the worst of the statuses, or the first of equally bad ones. parts must not be empty. The summary
-// names the places that have that status, unless all have. places is their total number.
+// Combine returns the worst of the statuses in parts, which must not be empty. Of equally bad ones, the first wins. The
+// summary names the environments with that status, unless all have it. places is their total number.
 func Combine(parts []Part, places int) Status {
 	worst := parts[0]
 	order := []string{note.Success, note.Pending, note.Failure}

@@ -21,7 +21,7 @@ func IncludedIn(commit string) Status {
 	return Status{Outcome: note.Success, Summary: "included in the apply of " + project.Short(commit)}
 }
 
-// Commits has the facts from which the apply statuses of a place's unfinished commits are derived.
+// Commits is the input for deriving the apply statuses of unfinished commits, in one environment and project.
 type Commits struct {
 	Place
 
@@ -31,15 +31,16 @@ type Commits struct {
 	// Runs has, by commit, the statuses of the newest run, of older runs that are still active, and of an apply that is
 	// about to start.
 	Runs map[string]Status
-	// Tracked are the commits whose apply status had not succeeded before. Stored has the standings of their merges.
+	// Tracked are the commits whose apply status had not succeeded before. Stored has the last known states of their
+	// merges.
 	Tracked []string
 	Stored  []Entry
 	// Included are the merges in the newest run, if that has stopped. They may never have had a run of their own.
 	Included []string
 }
 
-// Statuses returns the statuses to show, and the commits to track from now on. A commit that a later run has
-// overtaken shows the standing of its own merge.
+// Statuses returns the status to show on each commit, and the next value of Tracked. If the newest run is of a later
+// commit, an older commit shows the state of its own merge.
 func (c Commits) Statuses() (all map[string]Status, tracked []string) {
 	all = maps.Clone(c.Runs)
 	head := slices.Index(c.Line, c.Head)
@@ -55,7 +56,7 @@ func (c Commits) Statuses() (all map[string]Status, tracked []string) {
 		}
 		own, known := merges.find(c.Place, func(e Entry) bool { return e.Merge == commit })
 		switch {
-		case head < 0 || position < head: // it still waits for its own run
+		case head < 0 || position < head: // the newest run does not include this commit
 			tracked = append(tracked, commit)
 		case c.Runs[c.Head].Outcome == note.Success:
 			included := IncludedIn(c.Head)

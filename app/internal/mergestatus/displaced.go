@@ -15,7 +15,7 @@ func RewriteNotice(branch, env, missing string) string {
 		note.Inline(branch), note.Inline(project.Short(missing)), note.Inline(env))
 }
 
-// HistoryPlace is where an unapplied merge is in an environment's history.
+// HistoryPlace locates an unapplied merge in the history of an environment's branch.
 type HistoryPlace struct {
 	Branch, Merge string
 	// Line is the mainline, newest first.
@@ -27,8 +27,8 @@ type HistoryPlace struct {
 	AppliedSince bool
 }
 
-// Displaced describes a merge that no apply will include as such, because of a force push or a later complete apply. It
-// returns the zero Wait for any other. ended reports that nothing more will happen to the merge.
+// Displaced describes a merge that will get no apply of its own, because of a force push or a later complete apply. It
+// returns the zero Wait for any other merge. ended reports that nothing more will happen to the merge.
 func (p HistoryPlace) Displaced() (w Wait, ended bool) {
 	tip := p.Line[0]
 	base := p.Env.Base()

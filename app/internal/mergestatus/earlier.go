@@ -58,8 +58,8 @@ func MostTelling(merges []record.Merge, stops map[string]record.Stop, n int) []r
 	return sorted[:min(n, len(sorted))]
 }
 
-// behindEarlier adds to a standing what holds up an earlier environment, because the merge's pull request may not show
-// that anywhere else.
+// behindEarlier adds to s the reason why an earlier environment is stuck, for a merge that waits for that environment.
+// The merge's pull request may show that reason nowhere else.
 func (f Facts) behindEarlier(m Merge, s Standing) Standing {
 	for _, e := range m.Earlier {
 		if e.Missing != "" {
@@ -100,7 +100,7 @@ type blockingMerge struct {
 
 	earlier  Earlier
 	standing Standing
-	// whole reports that standing describes the environment's whole apply, which has stopped because of other merges.
+	// whole is set if the standing field is about the environment's whole apply, which other merges have stopped.
 	whole bool
 }
 
@@ -152,8 +152,8 @@ func (h blockingMerge) describe(green string) string {
 	return note.Inline(h.Env) + " applies first, and has not applied " + what + ". " + h.step(green)
 }
 
-// hasRowBeside reports whether h is m's own pull request in the earlier environment, so that a combined note already
-// says what it needs.
+// hasRowBeside reports whether h is m's own pull request, still waiting in the earlier environment. A note that
+// combines environments then already has a row that says why it waits there.
 func (h blockingMerge) hasRowBeside(m Merge) bool {
 	s := h.standing
 	samePull := h.Pull != 0 && h.Pull == m.Pull && h.Commit != h.earlier.Rewrite
@@ -174,8 +174,8 @@ func (h blockingMerge) approvalStep(page string) string {
 	return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
 }
 
-// step says what ends the wait. It gives no approve line, because this note does not show the plan that it would
-// approve.
+// step tells the user how to end the wait. It gives no `chant approve` command, because this note does not show the
+// plan to approve.
 func (h blockingMerge) step(green string) string {
 	s := h.standing
 	status := "the status " + note.Inline(h.earlier.Status) + " of " + note.Inline(project.Short(green))

@@ -21,7 +21,8 @@ const NothingToApply = "nothing to apply"
 // Recording is the summary of a merge that has no record yet.
 const Recording = "merged; checking its plan and approvals"
 
-// Merge has the facts about a merge in one place. The caller may leave out the facts that do not matter at its Progress.
+// Merge has the facts about a merge in one environment and project. The caller may omit those that do not matter at the
+// stage in Progress.
 type Merge struct {
 	Place
 
@@ -41,7 +42,7 @@ type Merge struct {
 	Result  *Account
 	// Unconfirmed is set if the server does not trust the record of Applied.
 	Unconfirmed Wait
-	// Ending reports that Applied is on the ledger, but its run is not stored yet.
+	// Ending is set between the ledger's record of the apply and the storing of the run that wrote it.
 	Ending bool
 	// Run is the newest run that includes the merge. Retrying reports that a retry of that run is being planned.
 	Run      *Account
@@ -50,9 +51,9 @@ type Merge struct {
 	Job Job
 	// Due is the apply that will include the merge, if that apply has no run yet.
 	Due Due
-	// Target says why no apply includes the merge.
+	// Target says why no apply has been started for the merge. See [Target.Wait].
 	Target Wait
-	// Missed are the merge's roots that the root rules no longer declare.
+	// Missed are the roots that the merge changed, but that the declaration's rules for finding roots no longer match.
 	Missed    []string
 	Obstacles Obstacles
 	// Earlier has the environments that must apply the merge first, and that it still waits for.
@@ -121,7 +122,7 @@ func (m Merge) IsDisplaced() bool {
 
 func (f Facts) standingOf(m Merge) Standing { return f.behindEarlier(m, m.own()) }
 
-// own returns the merge's standing without regard to earlier environments.
+// own returns the merge's state, without looking at why earlier environments are stuck.
 func (m Merge) own() Standing {
 	if top := m.TopLayer(); top != 0 {
 		return done(Ended, fmt.Sprintf("merged as part of #%d, which has the approval and the apply", top))
@@ -151,7 +152,7 @@ func (m Merge) TopLayer() int {
 	return *m.Record.PR
 }
 
-// displaced returns the standing of a merge that no apply will include.
+// displaced returns the state of a merge that a force push removed, or that a later complete apply superseded.
 func (m Merge) displaced() (_ Standing, is bool) {
 	if m.Line == nil {
 		return Standing{}, false
@@ -195,7 +196,7 @@ func (m Merge) ofProgress() Standing {
 	case reconcile.PlanFailed:
 		return m.planFailed()
 	case reconcile.Starting:
-		if m.Run != nil && m.ofRun().Done() { // the next run is only for other merges
+		if m.Run != nil && m.ofRun().Done() { // this merge is finished; the run that is starting is for others
 			return m.ofRun()
 		}
 		return planning(m.Due.Commit, m.Due.Summary())
@@ -242,7 +243,7 @@ func (m Merge) inRun() Standing {
 	return s
 }
 
-// InRun returns the standing that a run gives the merge, for a host that has only that run.
+// InRun returns the merge's state according to m.Run alone, for a host that knows nothing else.
 func (m Merge) InRun() Standing {
 	s := m.ofRun()
 	if s.Done() && len(m.Missed) > 0 {
@@ -262,7 +263,7 @@ func (m Merge) ofAccount(a Account, source Source) Standing {
 	return s
 }
 
-// applied returns the standing of an applied merge. It prefers the stored run to the ledger, which has no attribute
+// applied returns the state of an applied merge. It prefers the stored run to the ledger, which has no attribute
 // values.
 func (m Merge) applied() Standing {
 	if m.Ending {
@@ -298,8 +299,8 @@ func (m Merge) ledgerListsChanges() bool {
 	return m.Result.Undone || len(m.Result.Report.Members) > 0
 }
 
-// inJob returns the standing of a merge that a CI job applies. If the job stopped roots of other merges too, only this
-// merge's roots decide.
+// inJob returns the state of a merge that a CI job applies. The job's status may be about roots of other merges, so in
+// that case the state is derived from this merge's roots only.
 func (m Merge) inJob() Standing {
 	s := Standing{
 		State: Waiting, Reason: ReasonInJob, Next: ReasonInJob.Next(), Outcome: m.Job.State, Summary: m.Job.Description,
@@ -318,7 +319,7 @@ func (m Merge) inJob() Standing {
 	return s
 }
 
-// leftOut replaces the result of a merge whose roots the root rules no longer declare.
+// leftOut changes result to say that the merge did not reach the roots in m.Missed, which are no longer declared.
 func (m Merge) leftOut(result Standing) Standing {
 	hint := "this change was not made there"
 	if len(lists.Without(m.Record.Changed, m.Missed)) > 0 {

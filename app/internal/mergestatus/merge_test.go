@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// stoppedRun is an apply of the commit "green" that has left some roots.
+// stoppedRun is an apply of the commit "green" that has not applied the roots in stops.
 func stoppedRun(stops map[string]record.Stop) Run {
 	r := Run{Report: report.Report{Stage: report.Apply, Head: "green", Status: report.Waiting, ChangeSet: &changeset.Document{}}, Stops: stops}
 	for _, root := range slices.Sorted(maps.Keys(stops)) {

@@ -5,11 +5,11 @@ import (
 	"github.com/chant-bot/chant/engine/reconcile"
 )
 
-// Obstacles is what may keep the server from taking a merge further. Zero values mean that there is none.
+// Obstacles has the problems that may keep the server from applying a merge. A zero field means no such problem.
 type Obstacles struct {
 	// Blocked says why no green commit includes the merge, or which rejected push holds it up.
 	Blocked Wait
-	// Unread is set while applies are held because a comment or a review, which might be a revocation, cannot be read.
+	// Unread is set while applies are paused because a comment or a review cannot be read. It might revoke an approval.
 	Unread   Wait
 	Idle     Idle
 	Troubles Troubles
@@ -27,7 +27,8 @@ type Idle struct {
 // Troubles says why a branch's jobs do not get done.
 type Troubles struct{ Record, Reconcile, Tick, Apply Trouble }
 
-// precedence lists the obstacles that replace a pending standing, strongest first. A failed standing is never replaced.
+// precedence lists the obstacles that replace the reason why a pending merge waits, strongest first. A failure is never
+// replaced.
 var precedence = []func(Obstacles, Merge, Standing) Wait{
 	Obstacles.failure,
 	Obstacles.hold,
@@ -35,7 +36,7 @@ var precedence = []func(Obstacles, Merge, Standing) Wait{
 	Obstacles.trouble,
 }
 
-// holdUp adds the obstacles to s, the standing that a merge has from its progress.
+// holdUp adds the obstacles to s, the state that the merge would have without them.
 func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	for _, obstacle := range precedence {
 		if w := obstacle(o, m, s); w.Reason != "" && s.Outcome == note.Pending {
@@ -46,13 +47,13 @@ func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	if o.Blocked.Reason != "" && blockMatters {
 		s.Details = o.Blocked.Details
 	}
-	if s.Reason == ReasonChecks && s.Source == "" && o.Blocked.Reason == ReasonChecks { // Blocked knows whether any check is required
+	if s.Reason == ReasonChecks && s.Source == "" && o.Blocked.Reason == ReasonChecks { // its text says if no check is required
 		s.Summary = o.Blocked.Description
 	}
-	if o.Blocked.Failure { // a retry could not start
+	if o.Blocked.Failure { // retrying is useless until the blockage ends
 		s.Next = o.Blocked.Reason.Next()
 	}
-	if o.Blocked.Failure && s.Reason == ReasonApplying { // the run that would follow cannot start either
+	if o.Blocked.Failure && s.Reason == ReasonApplying { // the next run is blocked too
 		s.Reason = o.Blocked.Reason
 		s.Cause = Cause{}
 	}
@@ -70,8 +71,8 @@ func (o Obstacles) failure(Merge, Standing) Wait {
 	return Wait{}
 }
 
-// hold returns the wait for a comment that cannot be read and might be a revocation. It does not replace a run's result,
-// so that a gate keeps its approve line.
+// hold returns the wait for a comment that cannot be read, and might revoke an approval. It never replaces a run's
+// report, because the note would lose the `chant approve` command in it.
 func (o Obstacles) hold(_ Merge, s Standing) Wait {
 	if s.Reported {
 		return Wait{}

@@ -19,7 +19,7 @@ const (
 	RootApplied rootstate.State = "applied"
 )
 
-// Root is the facts about a root in one place.
+// Root has the facts about a root in one environment and project.
 type Root struct {
 	Place
 
@@ -137,7 +137,7 @@ func (r Root) waitsFor(c Cause) bool {
 	return c.Whole || slices.Contains(stop.Merges, c.Commit)
 }
 
-// knownToLedger are the reasons for which the ledger is more current than a merge's stored standing.
+// knownToLedger are the reasons to wait that the ledger shows too. For these, it is newer than a merge's stored state.
 var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonFailed, ReasonFrozen, ReasonEarlier}
 
 // unlessHeldUp returns fromLedger, unless the root's pending merge waits for something that the ledger cannot see, such as

@@ -47,7 +47,7 @@ type Gate struct {
 	Roots []string
 }
 
-// Account is a run, or the ledger's record of one, reduced to what concerns one merge.
+// Account is the part of a run that concerns one merge. It can also be built from the run's ledger record.
 type Account struct {
 	Run
 
@@ -59,12 +59,12 @@ type Account struct {
 	Blockers []story.Blocker
 }
 
-// AccountOf combines a merge's story with its run. r must have the story's report.
+// AccountOf combines a run with s, which says what the run did with one merge's changes. r.Report must be s.Report.
 func AccountOf(r Run, s story.Story) Account {
 	return Account{Run: r, Finished: s.Finished, Own: s.Left, Blockers: s.Blockers}
 }
 
-// Stopped reports that the run has left some of the merge's roots, and will not return to them.
+// Stopped reports whether the run has ended without applying all of the merge's roots.
 func (a Account) Stopped() bool { return !a.Running && !a.Finished }
 
 // Succeeded reports whether the run has left nothing to apply.
@@ -79,10 +79,10 @@ func (r Run) Failed() bool {
 	return failed && !r.Running && !r.Restarts
 }
 
-// Standing returns the standing of the apply as a whole.
+// Standing returns the state of the whole apply, for all its merges together.
 func (r Run) Standing() Standing { return Account{Run: r}.Standing() }
 
-// Standing returns the standing of the merge.
+// Standing returns the merge's state in the run, with its reason and next step.
 func (a Account) Standing() Standing {
 	if a.Undone {
 		return done(Superseded, "superseded: reverted or overwritten before it finished applying; see the apply of "+project.Short(a.Report.Head))
@@ -101,7 +101,7 @@ func (a Account) Standing() Standing {
 	return s
 }
 
-// askedMeanwhile returns the merge's own roots that wait for something besides an approval, but can be approved already.
+// askedMeanwhile returns the merge's roots that can be approved now, although something else stops them too.
 func (a Account) askedMeanwhile() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.atGates())), func(root string) bool {
 		switch a.Stops[root].Cause {

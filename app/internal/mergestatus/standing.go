@@ -23,7 +23,7 @@ type Place struct {
 	Project string `json:"member,omitempty"`
 }
 
-// State says how far a merge is in a place.
+// State says how far a merge has got in one environment and project.
 type State string
 
 // The states. Only a merge that is Waiting has a reason.
@@ -32,7 +32,7 @@ const (
 	Applied    State = "applied"
 	Superseded State = "superseded"
 	LeftOut    State = "left-out"
-	// Untouched is a merge that changes nothing in the place.
+	// Untouched is a merge that changes nothing in the environment and project.
 	Untouched State = "untouched"
 	// Recorded is a merge in an environment that does not apply on merge.
 	Recorded State = "recorded"
@@ -43,10 +43,10 @@ const (
 // Final reports whether nothing can change a state any more.
 func (s State) Final() bool { return s == Applied || s == Superseded || s == LeftOut }
 
-// Source names the facts that a standing comes from, so that a note can show them.
+// Source names the facts that a merge's state was derived from, so that a note can show them.
 type Source string
 
-// The sources. A standing without one has only its Summary and Details.
+// The sources. If Standing.Source is empty, a note shows only Summary and Details.
 const (
 	FromRun      Source = "run"
 	FromLedger   Source = "ledger"
@@ -69,7 +69,7 @@ type Cause struct {
 	Whole bool `json:"whole,omitempty"`
 }
 
-// Standing is the state of a merge in one place, with its reason and next step.
+// Standing is the state of a merge in one environment and project, with its reason and next step.
 type Standing struct {
 	State  State  `json:"state"`
 	Reason Reason `json:"reason,omitempty"`
@@ -78,8 +78,8 @@ type Standing struct {
 	// Outcome is the state of its commit status, and Summary the description.
 	Outcome string `json:"outcome"`
 	Summary string `json:"summary"`
-	// Details is Markdown for the note. The Itself field adds what the same pull request needs in an earlier environment,
-	// which a note that combines environments leaves out.
+	// Details is Markdown for the note. Itself is more Markdown, on what the same pull request needs in an earlier
+	// environment. A note that combines environments omits Itself, because it has a row for that environment.
 	Details string `json:"-"`
 	Itself  string `json:"-"`
 	Source  Source `json:"source,omitempty"`
@@ -109,10 +109,10 @@ func (s Standing) IsPastChecks() bool {
 	return s.Source != "" && s.Reason != ReasonChecksFailed && s.Reason != ReasonChecksMissing
 }
 
-// Of returns the standing of a merge that has one reason to wait.
+// Of returns the state of a merge that waits for the reason in w.
 func Of(w Wait) Standing { return Standing{}.waitingFor(w) }
 
-// waitingFor returns the standing with w as its reason. It keeps the source, so that the note still shows the run.
+// waitingFor returns s with w as its reason. It keeps s.Source, so that the note still shows the run.
 func (s Standing) waitingFor(w Wait) Standing {
 	next := Standing{
 		State: Waiting, Reason: w.Reason, Next: w.Reason.Next(), Outcome: note.Pending, Summary: note.Description(w.Description), Details: w.Details,
@@ -128,7 +128,7 @@ func done(state State, summary string) Standing {
 	return Standing{State: state, Outcome: note.Success, Summary: note.Description(summary)}
 }
 
-// Abandoned returns the standing of a merge that will never apply, for the reason in w.
+// Abandoned returns the state of a merge that will never apply, for the reason in w.
 func Abandoned(w Wait) Standing {
 	s := Of(w)
 	s.State = Ended

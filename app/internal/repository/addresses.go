@@ -71,7 +71,7 @@ func ResolveMerges(ctx context.Context, s *Client, merges []record.Merge) ([]rec
 	return merges, err
 }
 
-// ResolveIdle is ResolveMerges for the merges that roots have passed with an empty plan.
+// ResolveIdle is ResolveMerges for the merges that left a root's plan empty, so that the root never ran their code.
 func ResolveIdle(ctx context.Context, s *Client, byRoot map[string]record.Idle) (map[string]record.Idle, error) {
 	known, err := s.knownAccounts(ctx)
 	if err != nil {
@@ -134,8 +134,8 @@ func WithMapped(ctx context.Context, s *Client, branch string, authors []string)
 	return applygates.Resolve(authors, applygates.MappedAuthors(s.Repo.Instance.Login, b.Declaration, held...)), nil
 }
 
-// mappedByServer replaces unknown email addresses using the central rules. final reports that x-bot.authors does not
-// count.
+// mappedByServer replaces unknown email addresses using the central rules. final is true if they forbid mapping more
+// with x-bot.authors.
 func (s *Client) mappedByServer(authors []string) (_ []string, final bool) {
 	owners, final := Central(s).Authors()
 	if len(owners) == 0 {

@@ -123,7 +123,8 @@ func (s *Client) CommitAuthors(ctx context.Context, sha string) ([]string, error
 	if !applygates.HasUnknown(authors) {
 		return authors, nil
 	}
-	// The commit's own x-bot.authors may be unapproved, so it can add authors but never remove one.
+	// This commit's x-bot.authors may be unapproved. So add the users that it maps addresses to, but keep the addresses
+	// too.
 	b, err := s.Bound(ctx, sha)
 	return lists.Union(authors, applygates.Resolve(authors, applygates.MappedAuthors(s.Repo.Instance.Login, b.Declaration))), err
 }

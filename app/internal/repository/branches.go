@@ -194,7 +194,7 @@ func FetchWithLedger(ctx context.Context, s *Client, branch string, more ...stri
 	if err := s.Clone.Fetch(ctx, slices.Concat(s.branchSpecs(branch), []string{s.Ledger.Refspec()}, more)...); err != nil {
 		return err
 	}
-	if !s.fetched[branch] { // running steps may be reading the map
+	if !s.fetched[branch] { // avoid a needless write: running steps may be reading the map
 		s.markFetched(branch)
 	}
 	return nil

@@ -67,8 +67,8 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 	return func(r gate.Record) bool { return sealed(r) || shown[string(r.Line())] }, nil
 }
 
-// wasAccepted confirms an unsealed approval from a comment or a review, such as one from before the server lost its
-// database, if the accepted commit of the ledger already had it.
+// wasAccepted reports whether an unsealed approval was already on the ledger at the commit that the server has accepted
+// as trusted. The approval may be from before the server lost its database.
 func (s *Client) wasAccepted(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	accepted, known, err := s.Ledger.AcceptedCommit(ctx)
 	if err != nil || !known {
@@ -77,8 +77,9 @@ func (s *Client) wasAccepted(ctx context.Context, projectName string, r gate.Rec
 	return s.hadLine(ctx, accepted, projectName, r)
 }
 
-// olderOnForge is wasAccepted under central rules. It confirms only an approval that the pull request still shows. A
-// review does not name its plan, so it confirms no ledger record that was added after the first central rule took effect.
+// olderOnForge replaces wasAccepted under central rules. It accepts an approval only if it predates the first central
+// rule, and the pull request still has its comment or review. The age matters because a review names no plan, so a
+// forged record could reuse it.
 func (s *Client) olderOnForge(ctx context.Context, projectName string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
 	if !ofPull || s.Forge == nil || s.server.Scans == nil {

@@ -38,8 +38,9 @@ func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) 
 	return env, nil
 }
 
-// ReadHolds is ReadEnv with only the holds, so that a freeze works while another record is invalid. A workspace project
-// also inherits a freeze of the whole environment from before it was added.
+// ReadHolds is ReadEnv with only the holds: the records that stop roots, such as freezes. A freeze thus works while
+// another record is invalid. A workspace project also inherits a freeze of the whole environment from before it was
+// added.
 func ReadHolds(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	holds, err := read(snap, record.HoldsPath(prefix, name), record.ParseHolds)
 	env := rootstate.Env{Name: name, Holds: *cmp.Or(holds, &record.Holds{Env: name})}
@@ -114,7 +115,7 @@ func update(read func(*ledger.Snapshot, string, string) (rootstate.Env, error), 
 	}
 }
 
-// EditHolds stores an edit that needs only the holds.
+// EditHolds stores an edit that needs only the records that stop roots, such as freezes.
 func EditHolds(ctx context.Context, client *Client, message, prefix, name string, edit func(*rootstate.Env)) error {
 	defer SetSnapshot(client, nil)
 	return Pushed(client.Ledger.Update(ctx, message, update(ReadHolds, prefix, name, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {

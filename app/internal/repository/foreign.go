@@ -44,12 +44,12 @@ func ScanLedger(ctx context.Context, s *Client, snap *ledger.Snapshot) (central.
 		return scan, err
 	}
 	err = s.scanUpTo(ctx, &scan, tip)
-	if errors.Is(err, git.ErrUnknownRevision) { // the history was replaced while this clone had none
+	if errors.Is(err, git.ErrUnknownRevision) { // the last scanned commit is gone: the ledger was rewritten
 		scan.Add(central.Edit{Commit: tip, Path: "its whole history"}, s.server.Rules)
 	} else if err != nil {
 		return scan, err
 	}
-	if tip != pushed.Tip() { // other replicas would not find a commit whose push has failed
+	if tip != pushed.Tip() { // do not store an unpushed tip: other replicas could not find it
 		return scan, nil
 	}
 	scan.Tip = tip

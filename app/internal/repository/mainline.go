@@ -63,7 +63,7 @@ func BranchMainline(ctx context.Context, client *Client, branch, tip string) (Ma
 	return m, nil
 }
 
-// Through returns the mainline that also passes a commit which has no record yet.
+// Through returns a mainline that must also include commit, for one that has no ledger record yet.
 func (m Mainline) Through(commit string) Mainline {
 	m.tips = append(slices.Clip(m.tips), commit)
 	return m
@@ -151,7 +151,8 @@ func (m Mainline) Missing(ctx context.Context, tip string, envs ...rootstate.Env
 	return missing, nil
 }
 
-// Unclaimed returns the commits right below a merge that have no record, or only one as part of that merge.
+// Unclaimed returns the mainline commits directly below a merge that belong to no other merge. They have no ledger
+// record, or one that marks them as part of this merge.
 func (m Mainline) Unclaimed(ctx context.Context, merge git.Commit) ([]git.Commit, error) {
 	m, err := m.withSnapshot(ctx)
 	if err != nil {
@@ -179,7 +180,7 @@ type route struct {
 	below string
 }
 
-// parentOf returns the mainline commit just before one of the route's runs of first parents.
+// parentOf returns the mainline commit below r.runs[run], which is one stretch of first parents.
 func (r route) parentOf(run int) string {
 	if run+1 < len(r.runs) {
 		return r.runs[run+1].Top
@@ -201,9 +202,8 @@ func cachedRoute(key string, find func() (route, error)) (route, error) {
 	return found, err
 }
 
-// route returns the mainline from the top of line, a list of first parents. It reads the whole history and all records
-// only if one of their merges brings in a commit that the ledger names, because otherwise the mainline is the first
-// parents.
+// route returns the mainline that starts at line[0]. line is a list of first parents. Usually the mainline is just
+// line, so the whole history and all records are read only if mayTurn is true.
 func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (route, error) {
 	m, err := m.withSnapshot(ctx)
 	if err != nil {
@@ -220,12 +220,12 @@ func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (ro
 	})
 }
 
-// manyMerges is the number of directories that hold one kind of record. Looking up more commits
-// than that costs more than listing the records.
+// manyMerges is the number of ledger directories over which one kind of record is spread. With more commits than this,
+// listing all records is cheaper than looking each commit up.
 const manyMerges = 256
 
-// mayTurn reports whether the mainline may leave line, a list of first parents: one of its merges brings in stop, or a
-// commit that the ledger names.
+// mayTurn reports whether the mainline may differ from line, a list of first parents. It may if a second parent of one
+// of its merges leads to stop, or to a commit that the ledger names.
 func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (bool, error) {
 	if mergesIn(line) < manyMerges {
 		merged, err := m.client.Clone.Merged(ctx, line)
@@ -302,7 +302,7 @@ func (m Mainline) mayMark(commits []string) bool {
 	for _, projectName := range m.projectNames {
 		prefix := project.LedgerPrefix(projectName)
 		for _, name := range m.envs {
-			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
+			env, _ := ReadEnv(m.snap, prefix, name) // an invalid record is reported by the code that needs it
 			if len(lists.Among(env.Deployments(), commits)) > 0 {
 				return true
 			}
@@ -335,7 +335,7 @@ func (m Mainline) marks() (map[string]lineage.Mark, error) {
 			if err := errors.Join(recordedErr, err); err != nil {
 				return nil, err
 			}
-			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
+			env, _ := ReadEnv(m.snap, prefix, name) // an invalid record is reported by the code that needs it
 			add(lineage.MarkRecorded, recorded)
 			add(lineage.MarkApplied, applied)
 			add(lineage.MarkDeployed, env.Deployments())

@@ -16,7 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// main was at start, first and second, and was then fast-forwarded to head. dev has recorded the other side.
+// main was at start, first and second, and was then fast-forwarded to head. dev's records name the commits of the
+// branch that was merged.
 func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	t.Parallel()
 	remote, ids, names := gittest.Bare(t), map[string]string{}, map[string]string{}
@@ -97,7 +98,7 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	check("without a ledger", "head>update update>own own>start start>", line, err)
 }
 
-// What is remembered of a long, straight history must not hide a later turn.
+// The cached fact that a long mainline is all first parents must not hide a later record of a second parent.
 func TestALongMainlineFollowsNewRecordsAndMerges(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

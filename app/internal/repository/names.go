@@ -10,7 +10,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// NameFaults looks up the people and teams of some lists. With an error, it returns the faults among the others.
+// NameFaults looks up the users and teams in some lists, and returns the problems. After an error, it still returns
+// those of the names that it could look up.
 func NameFaults(ctx context.Context, forge forges.Forge, repo engine.Repo, lists []central.NameList) ([]central.NameFault, error) {
 	found := map[string]central.NameLookup{}
 	var first error
@@ -29,7 +30,8 @@ func NameFaults(ctx context.Context, forge forges.Forge, repo engine.Repo, lists
 	return central.NameFaults(lists, found), first
 }
 
-// LookUp asks the forge for an entry of an approver list or of CODEOWNERS. It finds no fault in one of another forge.
+// LookUp asks the forge whether the user or team in an approver list or CODEOWNERS entry exists. An entry for another
+// forge is not checked.
 func LookUp(ctx context.Context, forge forges.Forge, repo engine.Repo, entry string) (central.NameLookup, error) {
 	name := strings.TrimPrefix(repo.Instance.ShortName(entry), "@")
 	if name == entry || strings.HasPrefix(name, "@") || forge == nil {
@@ -44,8 +46,8 @@ func LookUp(ctx context.Context, forge forges.Forge, repo engine.Repo, entry str
 		return central.NameLookup{}, err
 	}
 	exists, err := forge.HasTeam(ctx, org, team)
-	if exists { // Forgejo lists a team to people who may not see its members
-		const anyone = "chant" // the forge refuses before it looks for the account
+	if exists { // on Forgejo, a visible team may still have hidden members, so try to read one
+		const anyone = "chant" // any login will do: the forge checks access first
 		_, err = forge.TeamMember(ctx, org, team, anyone)
 	}
 	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied {

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// WithoutOwners turns off the check of owners, for an additional gate of a plan whose owners are asked at another.
+// WithoutOwners turns off the check of owners. Use it at an extra gate, if the plan's owners approve at another gate.
 func WithoutOwners(a *Approvers) { a.noOwners = true }
 
 // SetPlanned names the commit that a gate's plan was made from, if it may have other roots than the base branch.
@@ -49,7 +49,8 @@ func ReadOwners(ctx context.Context, a *Approvers, r gate.Record, needs []gate.N
 }
 
 // CheckAct is CheckApprover for an approval or a waiver that is about to be written. It also accepts the users that an
-// owner rule or a policy names. needs are those of the plan's objections, or nil if they are not known.
+// owner rule or a policy names. needs lists who may waive each finding against the plan, such as a policy's denial. It
+// is nil if that is not known.
 func CheckAct(ctx context.Context, a *Approvers, projectName string, act gate.Approval, needs []gate.Need) (gate.Reason, error) {
 	refusal, err := CheckApprover(ctx, a, act.By)
 	if rule := a.rules.Review; rule != nil && act.Waives == "" && rule.MayReview(act.By, refusal.Code) {
@@ -79,7 +80,7 @@ func CheckAct(ctx context.Context, a *Approvers, projectName string, act gate.Ap
 		return refusal, err
 	}
 	rules := a.rules.ForOwner(act.Waives != "")
-	if IsRuleChange(act.Waives, needs) { // the administrator may be its author
+	if IsRuleChange(act.Waives, needs) { // an administrator may waive their own change of a rule
 		rules.Review = nil
 	}
 	return rules.Check(act.By), nil

@@ -150,7 +150,7 @@ func (w policyWriter) write(ctx context.Context, e git.TreeEntry) error {
 			}
 		}
 		return os.Rename(filepath.Join(w.whole(), e.Path), to)
-	case e.Mode == modeLink: // to its final target, because the directories on the way may not be written
+	case e.Mode == modeLink: // link to the final target, because links on the way may not be copied
 		target, err := filepath.Rel(path.Dir(e.Path), w.links[e.Path])
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ func (s *Client) addsCode(ctx context.Context, push forges.Push, base string) bo
 	}
 	var before []git.Commit
 	if push.Before != "" {
-		before, _ = s.Clone.Commits(ctx, base, push.Before) // without them, all commits count as added
+		before, _ = s.Clone.Commits(ctx, base, push.Before) // after an error, all commits count as added
 	}
 	earlier := SHAs(before)
 	return slices.ContainsFunc(after, func(c git.Commit) bool {

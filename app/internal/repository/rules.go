@@ -93,9 +93,9 @@ func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, 
 	return all, nil
 }
 
-// held returns the commits whose approval settings may still be in force: the newest recorded one, and those that its
-// record names. Without records, it is the last applied commit. After a force push, they are those from before it until
-// it is recorded.
+// held returns the commits whose approval settings may still be in force at commit: the newest commit with a merge
+// record, and those in that record's HeldRules. Without records, it returns the last applied commit. After a force
+// push, it returns the commits from before the push, until the new tip has a record.
 func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ error) {
 	prefix, snap := project.LedgerPrefix(r.projectName), r.snap
 	states, _ := ReadStates(snap, prefix, r.env) // an apply reports an invalid record

@@ -109,8 +109,8 @@ func (r Rules) Store(ctx context.Context, tip project.RuleSet, held []string) (f
 	return append(files, ledger.File{Path: rulesInForcePath(prefix, r.env), Content: append(data, '\n')}), err
 }
 
-// copyOnce returns the commit under which the ledger stores a RuleSet, and the file to write if it lacks one. With reuse,
-// that may be another commit with an equal set. It returns neither for a set without a declaration.
+// copyOnce returns the commit under which the ledger stores set, and the file to write if it is not stored yet. With
+// reuse, it may return one of the commits in stored that has an equal set. A set without a declaration is not stored.
 func (r Rules) copyOnce(ctx context.Context, set project.RuleSet, stored []string, reuse bool) (commit []string, file []ledger.File, _ error) {
 	prefix := project.LedgerPrefix(r.projectName)
 	own := storedRulesPath(prefix, r.env, set.Commit)

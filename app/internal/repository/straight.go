@@ -25,7 +25,8 @@ type straight struct {
 
 const straightNewest = 64
 
-// knownStraight caches the latest straight for each history, so that only newer commits and records must be read.
+// knownStraight caches, for each history, the newest commit whose mainline is all first parents. Later checks then read
+// only newer commits and records.
 var knownStraight, _ = lru.New[string, straight](512)
 
 // isStraight reports whether the mainline of a commit is all its first parents.
@@ -50,8 +51,8 @@ func (m Mainline) isStraight(ctx context.Context, tip string) (bool, error) {
 	return true, nil
 }
 
-// staysStraight reports whether a cached straight also holds for a newer line and the current ledger. In doubt it
-// returns false.
+// staysStraight reports whether the mainline is still all first parents, given the cached result known, the newer
+// commits in line and the current ledger. In doubt it returns false.
 func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known straight) bool {
 	newer := slices.IndexFunc(line, func(c git.Commit) bool { return slices.Contains(known.newest, c.SHA) })
 	if newer < 0 {
@@ -62,7 +63,7 @@ func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known st
 	if mergedErr != nil || err != nil || m.mayMark(merged) {
 		return false
 	}
-	// No older merge can have brought in a commit that is a first parent.
+	// A newly recorded commit is harmless if it is itself a first parent: no older merge can have brought it in.
 	marked := slices.Concat(m.tips, m.markedBy(changed))
 	isElsewhere := func(commit string) bool { return !slices.Contains(known.newest, commit) && IndexOf(line, commit) < 0 }
 	return len(marked) < manyMerges && !slices.ContainsFunc(marked, isElsewhere)
@@ -73,7 +74,7 @@ func (m Mainline) markedBy(files []string) (commits []string) {
 	for _, projectName := range m.projectNames {
 		prefix := project.LedgerPrefix(projectName)
 		for _, name := range m.envs {
-			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
+			env, _ := ReadEnv(m.snap, prefix, name) // an invalid record is reported by the code that needs it
 			commits = append(commits, env.Deployments()...)
 			dirs := []string{ShardsOf(record.MergePath(prefix, name, "00")), ShardsOf(record.AppliesPath(prefix, name, "00"))}
 			for _, file := range files {

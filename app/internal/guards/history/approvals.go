@@ -33,11 +33,11 @@ type Approvals struct {
 	// shows a secret. It may be nil.
 	Unstored func(digest.Digest) *gate.Plan
 
-	// newest is the scope of the commit that is being applied. It is set only while the gate of an older commit is
-	// decided.
+	// newest is the scope of the commit that is being applied. It is set only while Scope is temporarily that of an
+	// older commit, to decide that commit's gate.
 	newest *applygates.Scope
-	// ownOnly ignores approvals at the gates of older commits. Without it, checking a vote would recurse into reading
-	// votes.
+	// ownOnly ignores approvals at the gates of older commits. It ends the recursion when one of those is being
+	// checked.
 	ownOnly bool
 }
 

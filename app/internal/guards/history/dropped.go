@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// dropped returns why root must not apply merge m untested: an earlier environment gave up m's change, for example by
-// reverting it there. It returns the zero Void if none did.
+// dropped reports whether an earlier environment gave up the change of merge m, for example by reverting it. The change
+// is then untested, so root must not apply it. The result says why, and is zero otherwise.
 func (r *pastReader) dropped(ctx context.Context, m record.Merge, root string) rootstate.Void {
 	for _, env := range r.Planned.Earlier {
 		if m.Commit == r.Planned.Commit || len(env.Merges[m.Commit].Changed) == 0 {
@@ -101,7 +101,7 @@ func (d dropSearch) inSettings(ctx context.Context, member string) (by record.Me
 	if len(edit.Paths()) == 0 {
 		return by, ""
 	}
-	// Ignore a value that has since been replaced in this root too: it no longer comes from the merge.
+	// Ignore a setting that has since changed again in this environment's root too. Its value is no longer the merge's.
 	head := d.Planned.Commit
 	replaced := lists.Among(d.edits.Settings(ctx, d.merge, d.Records.env, d.root).Paths(), since(d.Records.env, d.root, head).Paths())
 	now := since(d.env.Name, member, head)
@@ -120,8 +120,8 @@ func (d dropSearch) inSettings(ctx context.Context, member string) (by record.Me
 
 func (d dropSearch) reverted() string { return "reverted them in " + d.env.Name }
 
-// alteredBy returns find's result for a merge m that altered the change before the earlier environment applied it. If m
-// also changed d.root it does not count, because m's plan showed the result.
+// alteredBy returns find's result if the later merge m altered d.merge's change before the earlier environment applied
+// it. It returns nothing if m also changed d.root, because m's approvers then saw the result.
 func (d dropSearch) alteredBy(m record.Merge) (by record.Merge, how string) {
 	if rootstate.Concerns(m, d.root, nil) == rootstate.Direct {
 		return by, ""

@@ -34,8 +34,8 @@ func AppliedUnder(snap *ledger.Snapshot, prefix string, p guards.Policy, approva
 	}
 }
 
-// appliedWalk collects the plans of the merges that a member had not yet applied when a plan's base was merged. It
-// walks from newer commits to older ones.
+// appliedWalk collects the plans of the merges that were still unapplied for a member when the commit base was merged.
+// It walks from newer commits to older ones.
 type appliedWalk struct {
 	snap                      *ledger.Snapshot
 	prefix, env, member, base string
@@ -53,7 +53,7 @@ func (w *appliedWalk) visit(commit string) (next string) {
 	if errors.Join(mergeErr, appliesErr, runsErr) != nil || m == nil || slices.ContainsFunc(applies, before) {
 		return ""
 	}
-	maps.Copy(w.created, createdBy(runs, w.member)) // the first creation wins
+	maps.Copy(w.created, createdBy(runs, w.member)) // older commits are visited later, so the earliest creation wins
 	if commit == w.base {
 		w.merged = m.Timestamp
 	}

@@ -99,7 +99,7 @@ func (r Records) RecordedFrom(line []git.Commit) (*record.FirstRoots, error) {
 			first = &record.FirstRoots{Base: record.Base{Env: r.env, Commit: c.Parent}}
 			since = 0
 		}
-		if since > repository.FirstContact { // recording started here
+		if since > repository.FirstContact { // a long stretch without records predates chant
 			break
 		}
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Idle returns, by root, the merges that it has moved past with an empty plan. former are the environments whose states
-// this one took over. roots, if not nil, lists the current roots, so that renames are followed.
+// Idle returns, by root, the merges whose code it never ran because its plan was empty. former are the environments
+// whose states this one took over. roots, if not nil, lists the current roots, so that renames are followed.
 func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[string]record.Idle, error) {
 	var env rootstate.Env
 	for _, name := range append([]string{r.env}, former...) {
@@ -31,8 +31,9 @@ func (r Records) Idle(former []string, roots func() []rootstate.Identity) (map[s
 	return env.States.Idle, nil
 }
 
-// NotRun returns, by root, the merges whose code the root has deployed but never run: the span's idle merges, and merges
-// whose code the root began to use later. A merge whose approval has been revoked is marked unreviewed.
+// NotRun returns, by root, the merges whose code counts as deployed but has never run. These are the merges that left
+// its plan empty, and those whose files it began to use later. A merge whose approval has been revoked is marked
+// unreviewed.
 func (r Records) NotRun(span rootstate.Span) (map[string]record.Idle, error) {
 	idle := maps.Clone(span.IdleAndAdopted())
 	merges, err := r.everRevoked(idle)
@@ -47,7 +48,7 @@ func (r Records) NotRun(span rootstate.Span) (map[string]record.Idle, error) {
 	return idle, err
 }
 
-// everRevoked returns the records of the idle merges whose pull requests have a revocation.
+// everRevoked returns the records of those merges in idle whose pull requests have a revocation.
 func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error) {
 	pulls := map[string]int{}
 	for _, passed := range idle {

@@ -85,7 +85,7 @@ func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none ro
 		return none, err
 	}
 	scope := a.Scope
-	a.Scope = *cmp.Or(a.newest, &scope) // a revocation may be at a newer commit
+	a.Scope = *cmp.Or(a.newest, &scope) // use the full range, because a newer commit may have a revocation
 	q, err := a.Quorum(ctx, snap, nil, cover.Side{})
 	return olderThan(q, scope), err
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// Revocations returns, by commit, the revocations that still stand against the pull requests of the merges and the idle
-// merges.
+// Revocations returns, by commit, the revocations that are still in effect on the pull requests of merges and of idle.
 func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle) (map[string]rootstate.Revocation, error) {
 	passed, err := r.everRevoked(idle)
 	if err != nil {

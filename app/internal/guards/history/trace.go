@@ -125,7 +125,7 @@ func (r *pastReader) code(ctx context.Context) rootstate.Code {
 func (r *pastReader) changes(ctx context.Context, m record.Merge, root string) bool {
 	if len(r.edits.Declarations(ctx, m)) > 0 {
 		if _, err := r.Client.Declaration(ctx, m.Base); errors.Is(err, project.ErrNoDeclaration) {
-			return false // the code from before chant counts as reviewed
+			return false // the merge that adds chant: existing code counts as reviewed
 		}
 	}
 	if len(r.edits.Files(ctx, m, root)) > 0 || len(r.edits.Settings(ctx, m, r.Records.env, root).Paths()) > 0 {

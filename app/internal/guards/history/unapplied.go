@@ -16,8 +16,8 @@ import (
 )
 
 // Unapplied returns the merges in line, which has the commits since the environment's last complete apply, newest
-// first. It leaves out those that an apply by root has finished with, so that the approvals to check do not pile up
-// while one root is stopped. A merge may lack a record.
+// first. It omits those that every root has applied, so that one stopped root does not make the list of approvals to
+// check grow. A merge may lack a record.
 func (r Records) Unapplied(line []git.Commit) (merges []string, records []record.Merge, _ error) {
 	commits, err := r.stillNeeded(line)
 	if err != nil {
@@ -105,7 +105,7 @@ func (r Records) Below(ctx context.Context, client *repository.Client, plan guar
 	span.Range = rootstate.Range{Commits: repository.SHAs(line), Ahead: env.Commits().Ahead}
 	for _, root := range roots {
 		if at := span.Ahead[root]; at != "" && !slices.Contains(span.Commits, at) {
-			if newer, _ := client.Clone.IsAncestor(ctx, plan.Base, at); newer { // it has applied the plan's whole base
+			if newer, _ := client.Clone.IsAncestor(ctx, plan.Base, at); newer { // the root is ahead of the plan's base
 				span.Commits = slices.Insert(span.Commits, 0, at)
 			}
 		}

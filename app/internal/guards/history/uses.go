@@ -14,7 +14,7 @@ import (
 
 // Pull is a pull request that is being planned.
 type Pull struct {
-	// Below has the unapplied and the idle merges that the pull request is planned on top of.
+	// Below has the merges under the pull request that are unapplied, or whose code never ran because a plan was empty.
 	Below rootstate.Span
 	// Merged is the commit that results from merging the pull request into Base.
 	Base, Merged string
@@ -70,7 +70,7 @@ func (u usesReader) uses(ctx context.Context, m record.Merge, root string) bool 
 	switch {
 	case slices.Contains(m.Changed, root) && !u.Below.IsReverted(m.Commit, root):
 		return false
-	case !u.edits.canRead(ctx, m): // it may have edited anything that a new root uses
+	case !u.edits.canRead(ctx, m): // its edits are unknown, so assume that a new root uses them
 		return u.Roots[root]
 	}
 	files := u.edits.Files(ctx, m, root)

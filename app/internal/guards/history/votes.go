@@ -160,7 +160,7 @@ func olderThan(q rootstate.Quorum, scope applygates.Scope) rootstate.Quorum {
 	return q
 }
 
-// votes returns the ballots that are valid. It decides each approved plan's gate only once.
+// votes returns the valid approvals among ballots. It decides each approved plan's gate only once.
 func (a Approvals) votes(ctx context.Context, snap *ledger.Snapshot, ballots []ballot, fresh cover.Side) (votes rootstate.Votes, _ error) {
 	r := planReader{Approvals: a, Records: a.records(snap)}
 	r.ownOnly = true
@@ -185,7 +185,7 @@ func (a Approvals) votes(ctx context.Context, snap *ledger.Snapshot, ballots []b
 	return votes, nil
 }
 
-// votesFor returns the valid approvals of a ballot's plan. A plan that the ledger lacks has none.
+// votesFor returns the valid approvals of the plan that b approves. A plan that the ledger lacks has none.
 func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (votes rootstate.Votes, err error) {
 	rule := r.Policy.Rule(b.Op, b.Gate)
 	plan := cover.Merge{Partial: true, AtGate: b.merge == nil, Commit: r.Scope.Merges[b.position].Commit, Op: b.Op, Gate: b.Gate, Digest: b.PlanDigest}
@@ -227,7 +227,8 @@ func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (v
 	return votes, nil
 }
 
-// decideAtGate decides a ballot's gate, and adds the owners that its plan has and lacks.
+// decideAtGate decides the gate at which approval b was given. It adds to plan the owners who approved, and those
+// missing.
 func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merge) (gate.Verdict, error) {
 	v, err := r.decideGate(ctx, b.position, b.Record, plan.Doc, b.Sources, gate.Plan{Side: plan.Side})
 	plan.Lacks = map[string]string{}
@@ -238,8 +239,8 @@ func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merg
 	return v, err
 }
 
-// decideOnPull decides the gate of the pull request that a ballot approves. That gate did not ask the owners of other
-// merges, so it marks plan as lacking every owner and waiver that the fresh plan needs.
+// decideOnPull decides the gate of the pull request on which approval b was given. The owners of other merges were not
+// asked there, so it marks plan as lacking every owner and waiver that the fresh plan needs.
 func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (none gate.Verdict, _ error) {
 	m := *b.merge
 	m.Approved = &b.PlanDigest

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// clock is a timer that can be paused. A step's clock stands while the step waits for a worker,
-// so that other people's work cannot make it time out.
+// clock is a timer that can be paused. A step's clock is paused while the step waits for a worker, so that other
+// people's work cannot make it time out.
 type clock struct {
 	mu     sync.Mutex
 	timer  *time.Timer
-	left   time.Duration // the time that was left at since
+	left   time.Duration // the time that remained when the timer last started
 	since  time.Time
 	pauses int
 }

@@ -34,8 +34,8 @@ type Credentials interface {
 	For(ctx context.Context, repo engine.Repo, env string, kind CredentialKind) ([]string, error)
 	// Open returns the set of one step, which is valid until done is called.
 	Open(ctx context.Context, a Access) (pairs []string, done func(), err error)
-	// StoredForApply returns the set that the apply of a plan will get. separate is false if the host has only one set.
-	// pairs is nil if the set comes from a command or cannot be read.
+	// StoredForApply returns the credentials that the apply of a plan will get. separate is false if plans and applies
+	// share credentials. pairs is nil if they come from a command, or cannot be read.
 	StoredForApply(ctx context.Context, a Access) (pairs []string, separate bool)
 	// Identity is equal for two steps that log in with equal settings, whatever tokens those lead to. It may contain
 	// secrets. If it is not known, plans share nothing that they read.
@@ -48,8 +48,8 @@ type Grants interface {
 	Entries(repo engine.Repo, env string) []Entry
 	// Adopt grants an entry to the roots that existed before it. It calls existing only for a new entry.
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error
-	// Expire ends the grants of the roots that a workspace project no longer has. applied is the time of its last
-	// apply, and existing is called only if that is newer than in the previous call.
+	// Expire ends the grants of the roots that a workspace project no longer has. applied is the time of the project's
+	// last apply. existing lists its roots, and is called only if applied is newer than in the previous call.
 	Expire(ctx context.Context, repo engine.Repo, env, projectName, applied string, existing func() (ids []string, err error)) error
 	// Grant lets the root with an ID use an entry, and Granted reports whether it may.
 	Grant(ctx context.Context, repo engine.Repo, env string, e Entry, id, by string) error

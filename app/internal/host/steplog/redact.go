@@ -50,13 +50,13 @@ func hiddenAttributes(plan digest.Value) map[attribute]bool {
 func addHidden(hidden map[attribute]bool, r digest.Value) {
 	change, resource := r.Get("change"), r.Get("type").String()+" "+r.Get("name").String()
 	if action, _ := change.Get("actions").At(0).Text(); action == "no-op" && r.Get("previous_address").IsAbsent() && change.Get("importing").IsAbsent() {
-		return // not in the text
+		return // the text plan omits an unchanged resource
 	}
 	for _, name := range slices.Concat(change.Get("before").Keys(), change.Get("after").Keys()) {
 		at := attribute{resource, name}
 		hidden[at] = hidden[at] || noteHides(name, func(field string) digest.Value { return change.Get(field).Get(name) })
 	}
-	if hidden[attribute{resource, "input"}] { // terraform_data copies it without its marks
+	if hidden[attribute{resource, "input"}] { // terraform_data copies input to output, but not its sensitivity
 		hidden[attribute{resource, "output"}] = true
 	}
 }

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	maxWaitingBytes = 256 << 20   // of saved plans in memory
-	maxDelay        = time.Minute // that a text plan yields to running jobs
+	maxWaitingBytes = 256 << 20   // the most bytes of saved plans that wait in memory
+	maxDelay        = time.Minute // the longest that rendering waits for running jobs
 	renderTimeout   = 5 * time.Minute
 )
 

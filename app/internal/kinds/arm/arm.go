@@ -41,7 +41,7 @@ const publicCloud = "https://management.azure.com"
 type deployment struct {
 	client                     rest.Client
 	endpoint, tenant, location string
-	namesSubscription          bool // the step does, so that it is the same with any credentials
+	namesSubscription          bool // the step names the subscription, so credentials do not decide it
 	root                       *template
 	parameters                 *project.Node
 	past                       rest.Past
@@ -171,7 +171,7 @@ func (d *deployment) Outputs(ctx context.Context) (map[string]engine.Output, err
 	for _, f := range orEmpty(get(d.root.node, "outputs")).Fields {
 		before := d.secretReads
 		switch v, err := d.root.top.output(ctx, f.Value); {
-		case errors.Is(err, errNoProperty) && !d.planning && !d.written: // the apply may add it
+		case errors.Is(err, errNoProperty) && !d.planning && !d.written: // ignore it: the apply may add the property
 		case err != nil:
 			return nil, err
 		case !v.IsAbsent() && !rest.Contains(v, rest.Unknown):

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// assumption is a name, condition or count in a module that depends on a live resource, as the name of
-// a role assignment does on a principal ID. The plan takes today's value.
+// assumption is a name, condition or count in a module that depends on a live resource, such as a role assignment's
+// name that is made from a principal ID. The plan assumes that the current value stays.
 type assumption struct {
 	scope scope
 	node  *project.Node
@@ -60,7 +60,7 @@ func (r *resource) planName(ctx context.Context) error {
 		}
 		waits = waits || isUnknown(v)
 	}
-	if r.unnamed && !waits { // it reads a key, so no plan would ever find it
+	if r.unnamed && !waits { // the name comes from a secret key, which no plan can read
 		return errNotHere
 	}
 	return nil

@@ -36,7 +36,7 @@ func (s scope) expr(ctx context.Context, e expr) (value, error) {
 		s.secretReads++
 	}
 	switch {
-	case errors.Is(err, errNoProperty) && !s.expanded && s.liveReads > liveReads: // the apply may add it
+	case errors.Is(err, errNoProperty) && !s.expanded && s.liveReads > liveReads: // ignore it: the apply may add the property
 		err = errUnknown
 	case err != nil || !v.IsAbsent():
 	case unknown:
@@ -98,8 +98,8 @@ func accessOf(e expr, outer []string) (keys []string) {
 	return append(keys, outer...)
 }
 
-// onlyCarries reports whether a call moves the strings inside its arguments without reading them,
-// so that some of them may be unknown or secret.
+// onlyCarries reports whether a call just passes on the strings in its arguments, as createArray does. Such a call can
+// be evaluated even if some of them are unknown or secret.
 func onlyCarries(name string, a args) bool {
 	types := a.types()
 	switch name {

@@ -114,7 +114,7 @@ func (r *resource) etag() string {
 func (r *resource) delete(ctx context.Context) error {
 	planned := r.live.Body
 	resp, err := r.sendDelete(ctx)
-	if resp.Status == http.StatusPreconditionFailed { // detaching or deleting a relative changes the ETag
+	if resp.Status == http.StatusPreconditionFailed { // deleting a related resource changes the ETag, so read again
 		if err := r.refresh(ctx); err != nil || r.live.Body.IsAbsent() {
 			return err
 		}
@@ -123,7 +123,7 @@ func (r *resource) delete(ctx context.Context) error {
 		}
 	}
 	switch {
-	case resp.Status == http.StatusNotFound: // also the answer of some types that have no DELETE
+	case resp.Status == http.StatusNotFound: // types without a DELETE answer 404 too, so check that it is gone
 		if err := r.refresh(ctx); err != nil || r.live.Body.IsAbsent() {
 			return err
 		}
@@ -138,11 +138,11 @@ func (r *resource) delete(ctx context.Context) error {
 
 func (r *resource) sendDelete(ctx context.Context) (rest.Response, error) {
 	address := r.url(r.id, r.version)
-	if siteType.MatchString(r.typ) { // by default, the last app takes its plan along
+	if siteType.MatchString(r.typ) { // by default, deleting the last app deletes its App Service plan
 		address += "&deleteEmptyServerFarm=false"
 	}
 	etag := r.etag()
-	if strings.HasPrefix(strings.ToLower(r.typ), "microsoft.apimanagement/") { // it requires the header
+	if strings.HasPrefix(strings.ToLower(r.typ), "microsoft.apimanagement/") { // API Management requires If-Match
 		etag = cmp.Or(etag, "*")
 	}
 	return r.client.Do(ctx, rest.Request{Method: http.MethodDelete, URL: address, IfMatch: etag})
@@ -150,7 +150,7 @@ func (r *resource) sendDelete(ctx context.Context) (rest.Response, error) {
 
 func (r *resource) awaitDeletion(ctx context.Context, resp rest.Response) error {
 	resp, err := r.await(ctx, resp)
-	if err == nil && resp.Status == http.StatusAccepted { // there is no operation to ask
+	if err == nil && resp.Status == http.StatusAccepted { // the answer names no operation, so poll the resource
 		resp, err = r.poll(ctx, resp, r.url(r.id, r.version), provisioned)
 		err = cmp.Or(err, errors.New("it still exists; see its activity log, and plan again"))
 	}

@@ -31,7 +31,7 @@ func (r *resource) withoutDropped(body value) (_ rest.Cleared, err error) {
 	return cleared, err
 }
 
-// fate says whether a field that has left the template is removed, is reset or stays.
+// fate says what happens to a field that the template no longer sets: it is removed, is reset or stays.
 func (r *resource) fate(f rest.Dropped) rest.Fate {
 	at := strings.ToLower(f.Path)
 	top := at[:strings.IndexAny(at+".", ".[")]
@@ -41,7 +41,7 @@ func (r *resource) fate(f rest.Dropped) rest.Fate {
 		return unchanged
 	case at == "tags" || at == "properties":
 		return rest.Fate{ByField: true}
-	case top == "tags" || r.isSettings() || strings.Contains(at, "[") && !r.writeOnly: // these are written whole
+	case top == "tags" || r.isSettings() || strings.Contains(at, "[") && !r.writeOnly: // a write replaces these whole
 		return rest.Fate{}
 	case f.Live.IsNull():
 		return rest.Fate{Stays: r.mayBeUnread(at)}
@@ -49,7 +49,7 @@ func (r *resource) fate(f rest.Dropped) rest.Fate {
 		return unchanged
 	case at == "identity":
 		return rest.Fate{Reset: withField(value{}, str("None"), "type")}
-	case top != "properties": // required, or fixed at creation
+	case top != "properties": // such a field is required, or fixed at creation
 		return rest.Fate{Stays: true}
 	case !merging.MatchString(r.typ):
 		return rest.Fate{}

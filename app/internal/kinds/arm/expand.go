@@ -140,7 +140,7 @@ func (r *resource) identify(ctx context.Context) error {
 	r.skipped = !on
 	err = r.locate(ctx)
 	switch {
-	case r.skipped && r.modular: // its name may be invalid for the reason that it is off
+	case r.skipped && r.modular: // its condition is false, so its name need not be valid
 		return nil
 	case errors.Is(err, errTooEarly) && r.version != "" && !r.isModule():
 		r.unnamed = true

@@ -322,7 +322,7 @@ func tryGet(a args) value {
 	if v.IsNull() {
 		return digest.NullValue()
 	}
-	for _, key := range a[2:] { // only the first access is safe
+	for _, key := range a[2:] { // only the first key may be missing
 		v = index(v, key)
 	}
 	return v

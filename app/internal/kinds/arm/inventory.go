@@ -44,7 +44,7 @@ func (d *deployment) addExisting(ctx context.Context, t *template) {
 		if !r.existing {
 			continue
 		}
-		if on, _ := r.enabled(ctx, r.node); on && r.locate(ctx) == nil { // an unused one need not be valid
+		if on, _ := r.enabled(ctx, r.node); on && r.locate(ctx) == nil { // skip errors: an unused one need not be valid
 			d.inventory.Needed = append(d.inventory.Needed, strings.ToLower(r.id))
 		}
 	}

@@ -21,7 +21,7 @@ func (r *resource) refresh(ctx context.Context) (err error) {
 		r.live, err = r.client.Get(ctx, r.url(r.id, r.version))
 		r.writeOnly = r.live.Status == http.StatusMethodNotAllowed && strings.Contains(r.name, "/")
 	}
-	if r.writeOnly { // it exists whenever its parent does
+	if r.writeOnly { // it has no GET, so assume that it exists if its parent does
 		r.live, err = r.client.Get(ctx, r.url(path.Dir(path.Dir(r.id)), r.version))
 		r.live = rest.Response{Body: when(!r.live.Body.IsAbsent(), digest.ObjectOf(map[string]value{"id": str(r.id)}))}
 	}
@@ -40,7 +40,7 @@ func (r *resource) current(ctx context.Context) (value, error) {
 	switch live := digest.ObjectOf(fields); {
 	case r.live.Body.IsAbsent():
 		return live, nil
-	case r.isSettings(): // only their properties are stored
+	case r.isSettings(): // Azure stores only the properties of settings
 		return r.withSettings(ctx, r.want, r.id, "properties")
 	case r.writeOnly:
 		r.warnings = append(r.warnings, r.address()+" cannot be read, so every apply writes it, and the plan cannot show what it replaces.")

@@ -20,13 +20,13 @@ type template struct {
 	node *project.Node
 	name string    // of its deployment
 	via  *resource // the module that deploys it, or nil
-	// top is the scope of the template's expressions. For a nested template with ARM's outer scope, that is the scope
-	// of the module that deploys it.
+	// top is the scope in which the template's expressions are evaluated. For a nested template whose
+	// expressionEvaluationOptions.scope is "outer", it is the scope of the module that deploys it.
 	top scope
 
 	entries   []*resource
 	loopNames []string
-	named     bool // entries is complete
+	named     bool // set once entries is complete
 }
 
 func isSymbolic(template *project.Node) bool {

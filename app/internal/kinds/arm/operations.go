@@ -75,7 +75,7 @@ func (d *deployment) poll(ctx context.Context, last rest.Response, address strin
 		if last, err = d.client.Do(ctx, rest.Request{Method: http.MethodGet, URL: address}); err != nil || done(last) {
 			return last, err
 		}
-		if last.Body.Get("status").IsAbsent() { // a Location may move
+		if last.Body.Get("status").IsAbsent() { // each answer may name a new Location to poll
 			address = cmp.Or(last.Header.Get("Location"), address)
 		}
 	}

@@ -48,7 +48,7 @@ func (r *resource) link(ctx context.Context) error {
 	}
 	for _, name := range args(rest.Items(listed)).texts() {
 		found, known := r.owner.dependedOn(name)
-		if !known { // with outer scope, resourceId names the parent's group
+		if !known { // try without the group: in outer scope, resourceId adds the parent's
 			found, known = r.owner.dependedOn(r.in.relative(name))
 		}
 		switch {
@@ -90,7 +90,7 @@ func (r *resource) visit(ctx context.Context) (err error) {
 		return at(r.node, fmt.Errorf("%s depends on itself; remove the cycle", cmp.Or(r.address(), r.symbol)))
 	}
 	r.visited = true
-	defer func(reads int) { r.secretReads = reads }(r.secretReads) // its secrets are not its reader's
+	defer func(reads int) { r.secretReads = reads }(r.secretReads) // reading it must not make the reader secret
 	if err := visitAll(ctx, r.dependencies()); err != nil {
 		return err
 	}

@@ -110,7 +110,7 @@ func (s scope) readID(ctx context.Context, id string, own *resource, q query) (v
 		return s.readEarly(ctx, id, q)
 	}
 	writers := []*resource{own}
-	if own == nil { // a parent counts, as for a default authorization rule; a resource may read its own old value
+	if own == nil { // wait for a parent, which may create it; a resource may read its own old value
 		writers = where(s.resources, func(r *resource) bool { return r.contains(id) || strings.EqualFold(r.id, id) && !r.comparing })
 		s.inventory.Needed = append(s.inventory.Needed, strings.ToLower(id))
 	}

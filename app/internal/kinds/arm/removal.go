@@ -38,12 +38,12 @@ func (r *resource) removes(at, key string, want, live value) bool {
 	null, config := !rest.Field(want, key).IsAbsent(), strings.ToLower(strings.Join(r.siteConfig(), "."))
 	switch {
 	case at == "tags":
-		return null || !strings.HasPrefix(key, "hidden-") // Azure adds those
+		return null || !strings.HasPrefix(key, "hidden-") // Azure adds the hidden-* tags itself
 	case at == "identity.userassignedidentities", at == "properties" && r.isSettings(), at == config+".azurestorageaccounts":
 		return true
 	case blank(live), at == "" && (key == "location" || key == "identity"):
 		return false
-	case config != "" && (at == config || at+"."+key == config): // App Service takes null for no change
+	case config != "" && (at == config || at+"."+key == config): // App Service ignores a null here
 		return false
 	case null, at == "identity" && key == "userassignedidentities", networkType.MatchString(r.typ) && networkLink.MatchString(key):
 		return true

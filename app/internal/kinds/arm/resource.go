@@ -73,7 +73,7 @@ func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, e
 		return value{}, nil, err
 	}
 	attributes = append(attributes, r.dropped.Attributes...)
-	if !r.live.Body.IsAbsent() && live.Get("location").IsNull() { // a child resource has none
+	if !r.live.Body.IsAbsent() && live.Get("location").IsNull() { // a child resource has no location
 		attributes = slices.DeleteFunc(attributes, func(a changeset.Attribute) bool { return a.Path == "location" })
 	}
 	for i, a := range attributes {
@@ -96,7 +96,7 @@ func (r *resource) write(ctx context.Context) error {
 		if err := r.nameLate(ctx); err != nil {
 			return err
 		}
-	} else if r.written { // writing one resource changes the ETags of its relatives, and creates default children
+	} else if r.written { // read again: earlier writes may have changed its ETag or created it
 		if err := r.refresh(ctx); err != nil {
 			return err
 		}
@@ -131,7 +131,7 @@ func (r *resource) send(ctx context.Context, address string, body value) error {
 	}
 	r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: r.etag()}, !r.writeOnly)
 	switch {
-	case r.writeOnly: // the answer may hold secrets, which reference would expose
+	case r.writeOnly: // drop the answer: reference() could expose its secrets
 		return cmp.Or(err, r.refresh(ctx))
 	case err == nil || errors.Is(err, rest.ErrRepeated) && r.arrived(ctx, address):
 		return r.checkDetached(ctx)

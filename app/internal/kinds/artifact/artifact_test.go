@@ -98,7 +98,7 @@ func TestZipIsReproducible(t *testing.T) {
 	t.Parallel()
 	var data bytes.Buffer
 	o, err := build(zipTarget(t, "s3://bucket/app/", "./src/"), &data)
-	// A change here would give unchanged code a key that was never published.
+	// The key must not change: unchanged code would point to an object that was never published.
 	if want := "s3://bucket/app/8cc012f2ee083548a761acfce5e25d232264a0dff7d40598152bb1971d698d7b/app.zip"; err != nil || o.uri() != want {
 		t.Fatalf("got %s, %v; want %s", o.uri(), err, want)
 	}

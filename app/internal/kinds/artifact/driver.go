@@ -147,7 +147,7 @@ func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sin
 	if err != nil {
 		return engine.Outcome{Error: err.Error()}, nil //nolint:nilerr // a failed apply is an outcome
 	}
-	if now != p.Before && now != p.After { // another environment may publish the same object
+	if now != p.Before && now != p.After { // p.After is fine: another environment may have published it
 		return engine.Outcome{Moved: true, Error: "other content was stored as " + p.Object.Name + " after the plan"}, nil
 	}
 	return kinds.ApplyPlan(planned, func() engine.Outcome {

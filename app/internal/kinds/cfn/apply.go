@@ -27,7 +27,7 @@ func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sin
 		return c.applyDestroy(ctx, planned)
 	}
 	set := &changeSet{name: p.ChangeSet}
-	if p.Deletes != "" { // the failed stack still has the name
+	if p.Deletes != "" { // use a temporary name: the failed stack has the real one
 		set.name = newName(planPrefix)
 	}
 	defer c.sets.release(ctx, set)

@@ -24,7 +24,7 @@ func (d *diff) bindArguments(id string) error {
 	}
 	pseudo := pseudoParameters(d.where.Partition, d.where.Region, d.where.AccountID, d.live.name())
 	if !d.live.deployed() {
-		delete(pseudo, refStackName) // the service generates it
+		delete(pseudo, refStackName) // CloudFormation generates a new child's name
 	}
 	deployed := resolved(d.live.Parameters)
 	d.before = newEvaluator(d.previous, deployed, pseudo).mark(nil, d.secrecy.secret)
@@ -62,7 +62,7 @@ func (t *template) given(arguments value, name string) value {
 // resolved here, the parameter keeps its deployed value.
 func (d *diff) bindValue(name string, a argument) {
 	next := a.exact
-	if dynamicReference.MatchString(a.before.String()) { // the deployed value may be the secret itself
+	if dynamicReference.MatchString(a.before.String()) { // use the reference: the deployed value may be the secret
 		d.before.bind(name, inParent(a.before))
 	}
 	stored := d.storedValues()[name]
@@ -89,7 +89,7 @@ func (d *diff) bindSecret(name string, a argument) {
 	switch {
 	case calls(a.after, fnUnknown):
 		d.after.refs[name] = call(fnUnknown, d.after.refs[name])
-	case !isText(a.exact) || dynamicReference.MatchString(text(a.exact)): // the deployed value is masked
+	case !isText(a.exact) || dynamicReference.MatchString(text(a.exact)): // the exact value is unknown or masked
 		d.exact.refs[name] = d.after.refs[name]
 	}
 }

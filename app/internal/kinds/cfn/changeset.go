@@ -63,7 +63,7 @@ func (cw *changeSetWriter) create(ctx context.Context, set *changeSet, live stac
 	if len(cw.bundle.byHandle) > 0 {
 		in.IncludeNestedStacks = aws.Bool(true)
 	}
-	if !set.temporary() { // so that the plan credentials need no iam:PassRole
+	if !set.temporary() { // plans pass no role, so they need no iam:PassRole
 		in.RoleARN = cw.role()
 	}
 	body := t.body
@@ -105,7 +105,7 @@ func (cw *changeSetWriter) create(ctx context.Context, set *changeSet, live stac
 }
 
 func (cw *changeSetWriter) submit(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
-	whole, cancel := detached(ctx) // or the change set could appear after its removal
+	whole, cancel := detached(ctx) // if cancelled, the change set could appear after cleanup
 	defer cancel()
 	in.ClientToken = aws.String(rand.Text())
 	out, err := cw.api.CreateChangeSet(whole, in)

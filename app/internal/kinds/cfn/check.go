@@ -48,7 +48,7 @@ func (t *template) checkFunctions(v value, path []string) error {
 	for i, child := range items(v) {
 		inner := path
 		if len(keys) > 0 {
-			if path == nil && keys[i] == "Rules" { // they have their own functions, and deploy nothing
+			if path == nil && keys[i] == "Rules" { // Rules have their own functions, and deploy nothing
 				continue
 			}
 			name, isCall := strings.CutPrefix(keys[i], "Fn::")

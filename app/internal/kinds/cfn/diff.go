@@ -30,16 +30,16 @@ const (
 type diff struct {
 	set            *changeSet
 	live           *tree
-	secrecy        *secrecy  // of what is deployed
-	source         *template // next, before transforms and stand-ins
+	secrecy        *secrecy  // the secrets of the deployed templates
+	source         *template // the new template, before transforms and stand-in values
 	where          arn.ARN
 	previous, next *template
-	unknown        []string // parameters with stand-ins
+	unknown        []string // the parameters that have stand-in values
 	before, after  *evaluator
-	exact          *evaluator // after, with the values of NoEcho parameters
+	exact          *evaluator // like after, but with the real values of NoEcho parameters
 	inlinedSecrets bool
-	readsSecrets   bool     // from the outputs of another stack
-	secrets        []string // whose names are not in their paths
+	readsSecrets   bool     // it reads a secret from another stack's outputs
+	secrets        []string // values to hide although their paths do not look secret
 
 	entries    []changeset.Entry                // not redacted
 	identities map[string][]changeset.Attribute // by address, and not redacted
@@ -51,9 +51,10 @@ type diff struct {
 	parent   *diff
 	children []*diff
 	prefix   string // of its addresses in the whole plan
-	// deferred parameters and resources depend on another stack of the tree, which the service does not evaluate.
+	// deferred are the parameters and resources that depend on another stack of the tree. CloudFormation evaluates them
+	// only during the apply.
 	deferred       []string
-	changedOutputs []reference // of children
+	changedOutputs []reference // the children's outputs that change
 	deletedStacks  []string
 }
 
@@ -72,7 +73,8 @@ func (d *diff) compareResources() {
 	for _, id := range slices.Compact(ids) {
 		d.compareResource(id, d.set.changes[id], before[id], after[id])
 	}
-	// Set only now, because a resource may hold an older value. An output has its deployed one to compare.
+	// Give the old template the current outputs of other stacks only now. A deployed resource may hold an older value,
+	// whereas this stack's outputs are compared with their deployed values.
 	d.before.stackOutputs = d.after.stackOutputs
 }
 
@@ -85,7 +87,7 @@ func (d *diff) compareResource(id string, change types.ResourceChange, old, next
 		old = value{}
 		change = types.ResourceChange{}
 	}
-	if len(d.previous.noEcho())+len(d.secrecy.secret) == 0 && (!d.inTree() || !calls(old, fnSecret)) { // an ID can be made from a parameter
+	if len(d.previous.noEcho())+len(d.secrecy.secret) == 0 && (!d.inTree() || !calls(old, fnSecret)) { // the ID may contain a secret
 		e.ID = aws.ToString(change.PhysicalResourceId)
 	}
 	if change.Action != types.ChangeActionRemove {
@@ -240,7 +242,7 @@ func flatten(leaves fields, path string, v value) {
 	case isBlock(v):
 		for key, child := range fieldsOf(v) {
 			if key == "Value" && redact.SecretName(cmp.Or(text(v.Get("Name")), text(v.Get("Key")), text(v.Get("OptionName")))) {
-				child = call(fnSecret, child) // its path does not have the name
+				child = call(fnSecret, child) // hide it: its Name or Key looks secret, but its path does not
 			}
 			if plainKey.MatchString(key) {
 				flatten(leaves, path+"."+key, child)
@@ -278,7 +280,8 @@ func redacted(e changeset.Entry, hideAll bool, secrets []string) changeset.Entry
 
 func isSecret(v value) bool {
 	secret := calls(v, fnSecret) || redact.Text(v.String()) != v.String()
-	// ActionsClaim is no secret, but stays hidden: the public digest depends on what is hidden, and must not change.
+	// ActionsClaim is not a secret, but must stay hidden. The public digest depends on what is hidden, and must not
+	// change.
 	secret = secret || strings.Contains(v.String(), redact.ActionsClaim)
 	walk(v, func(v value) { secret = secret || redact.Text(text(v)) != text(v) })
 	return secret

@@ -15,7 +15,7 @@ import (
 // compareTree compares the resources of a stack that has a parent or children. Each comes after those
 // that it refers to, because its values depend on their changes.
 func (c *client) compareTree(ctx context.Context, d *diff) error {
-	d.before.stackOutputs = d.after.stackOutputs // the change set lists a resource that holds an older value
+	d.before.stackOutputs = d.after.stackOutputs // safe here: the change set lists resources with an older value
 	d.bindDeployedOutputs()
 	for _, id := range d.inOrder() {
 		old := d.before.member(resourcesKey, id)

@@ -136,7 +136,7 @@ func (d *diff) compareOutputs() (all []changeset.Attribute) {
 			export = exported[name]
 		} else {
 			all = append(all, changeset.Attribute{Path: "Exports." + name, Before: exported[name], After: export, Sensitive: secret})
-			if !export.IsAbsent() { // an importer has to wait for the new name
+			if !export.IsAbsent() { // a stack that imports the new name must wait for the apply
 				d.moves = append(d.moves, name)
 			}
 		}
@@ -161,7 +161,7 @@ func (d *diff) changes(deployed, before, after, exact value) likelihood {
 	case deployed.Equal(exact):
 		return never
 	case d.inTree() && !deployed.IsAbsent() && same(before, after) && !reread && !d.mayChange(after):
-		return never // the change set of a tree is never empty, so a doubt would be a change in every plan
+		return never // a tree's change set is never empty, so "maybe" would be in every plan
 	case slices.ContainsFunc(referencesIn(exact), func(r reference) bool { return slices.Contains(d.changedOutputs, r) }):
 		return certainly
 	case deployed.IsAbsent() || exact.IsAbsent() || isText(exact) || refersTo(exact, d.replaced...):

@@ -43,8 +43,8 @@ type plan struct {
 	Destroy bool `json:"destroy,omitempty"`
 	// Deletes is the ID of the stack to destroy, or of a failed creation to delete first.
 	Deletes  string            `json:"deletes,omitempty"`
-	Versions string            `json:"versions,omitempty"` // of the tree to destroy
-	Remains  []changeset.Entry `json:"remains,omitempty"`  // of the failed creation
+	Versions string            `json:"versions,omitempty"` // the versions of the stacks to destroy
+	Remains  []changeset.Entry `json:"remains,omitempty"`  // the resources that the failed creation left
 }
 
 var errMoved = engine.Tell(errors.New("the stack, its account or a value that it reads is not as it was planned, so nothing was applied; plan again"))
@@ -147,7 +147,7 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 	set := &changeSet{name: newName(planPrefix)}
 	d, err := c.compare(ctx, set, live, unknown)
 	c.sets.release(ctx, set)
-	// These can be due to a stand-in, or to something that the upstream has yet to create.
+	// In a preview, these errors may come from a stand-in value, or from something that the upstream has yet to create.
 	if len(unknown) > 0 && says(err, standInText, nestedFailure, "EarlyValidation", "Fn::Select", "Fn::Cidr", "Unable to fetch parameters") {
 		err = noPreview("CloudFormation needs the real values: " + c.report.mask(err.Error()))
 	}
@@ -299,7 +299,7 @@ func (c *client) digestWith(d *diff, all []changeset.Entry, secrets ...string) (
 	if err != nil {
 		return digest.Digest{}, err
 	}
-	// The body has the included files and the hashes of the children.
+	// The body covers the included files too, and the hashes of the children.
 	return digest.Of(kindName, listOf(append([]string{c.destination(d) + c.roleHash(), c.ssmHash(d), c.source.body, digest.ObjectOf(c.Inputs).String(), string(entries)}, secrets...)))
 }
 

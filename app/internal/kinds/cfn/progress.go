@@ -40,7 +40,7 @@ func progressOf(status types.StackStatus, events []types.StackEvent) run.Progres
 
 // afterFailedCleanup returns the progress of an update that could not delete some old resources.
 func afterFailedCleanup(events []types.StackEvent) run.Progress {
-	var p run.Progress // unknown unless the events name them
+	var p run.Progress // outcomes are unknown unless the events give them
 	if slices.ContainsFunc(events, func(e types.StackEvent) bool {
 		return e.ResourceStatus == types.ResourceStatusDeleteFailed && aws.ToString(e.ResourceType) == stackType
 	}) {

@@ -17,7 +17,7 @@ func (d *diff) reconcile(id string, old, next value) types.ResourceChange {
 	change, listed := d.set.changes[id]
 	declared := d.next.Get(resourcesKey).Get(id)
 	if d.parent != nil && d.dependsOnDeferred(declared) {
-		change.AfterContext = nil // its placeholders are not values
+		change.AfterContext = nil // it has placeholders instead of values
 	}
 	guessed := !declared.Get(fnCondition).IsAbsent() && d.dependsOnDeferred(d.next.Get(conditionsKey))
 	if isNested(declared) || guessed || d.dependsOnDeferred(declared) {
@@ -50,7 +50,7 @@ func (d *diff) reconcile(id string, old, next value) types.ResourceChange {
 func (d *diff) isFalseAlarm(detail types.ResourceChangeDetail, declared, old, next value) bool {
 	name := settingOf(detail)
 	if isNested(declared) && (name == locationKey(declared) || detail.ChangeSource == types.ChangeSourceAutomatic) {
-		return true // the handles show whether the template changes
+		return true // a child's URL always changes; its hash is compared instead
 	}
 	if cause := causeOf(detail); cause != "" && !slices.Contains(d.deferred, cause) {
 		return false

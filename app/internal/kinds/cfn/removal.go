@@ -37,7 +37,7 @@ func removalOf(t *tree, s *secrecy, prefix string, retained bool) (r removal) {
 			entry.Action = changeset.Delete
 			entry.Disruption = destroys
 		}
-		if len(s.secret) == 0 && !s.reaches(s.Get(resourcesKey).Get(id)) { // an ID can be made from a parameter
+		if len(s.secret) == 0 && !s.reaches(s.Get(resourcesKey).Get(id)) { // the ID may contain a secret
 			entry.ID = aws.ToString(resource.PhysicalResourceId)
 		}
 		r.entries = append(r.entries, entry)

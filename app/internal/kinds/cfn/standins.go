@@ -37,7 +37,7 @@ func (c *client) standIns(d *diff, reads []project.Read) error {
 	for _, read := range reads {
 		name := read.Path[1]
 		if read.Path[0] == kinds.ImportPath {
-			if slices.Contains(imported, name) { // an export cannot change while it is imported
+			if slices.Contains(imported, name) { // already imported, so CloudFormation will not let it change
 				continue
 			}
 			if slices.Contains(nested, name) {
@@ -75,7 +75,7 @@ func (t *template) structuralUse(parameter string) string {
 
 // standInFor returns a valid value other than the current one, which would show no change.
 func standInFor(declared value, current string) (string, bool) {
-	if strings.Contains(typeOf(declared), "AWS::") { // the service looks these up
+	if strings.Contains(typeOf(declared), "AWS::") { // CloudFormation checks that such a value exists
 		return "", false
 	}
 	candidates := items(declared.Get("AllowedValues"))
@@ -85,7 +85,7 @@ func standInFor(declared value, current string) (string, bool) {
 	}
 	for _, v := range candidates {
 		s := text(v)
-		if isList(declared) { // long enough for the usual Fn::Select
+		if isList(declared) { // eight items, so that a typical Fn::Select succeeds
 			s += strings.Repeat(","+s, 7)
 		}
 		if isText(v) && s != current && allows(declared, text(v)) {
@@ -136,7 +136,8 @@ func (t *template) named(stack string) string {
 	if refersTo(deciding, refStackName) || refersTo(digest.ArrayOf(argsOf(t.value, fnStackOutput)...), refStackName) {
 		return body
 	}
-	// The service also validates names. SAM is left alone, because it derives logical IDs from the text.
+	// Use the real name for other uses too, because CloudFormation validates resource names. Not with a transform: SAM
+	// derives logical IDs from the text.
 	if refersTo(t.value, refStackName) && len(t.transforms()) == 0 && len(body) <= max(maxBody, len(t.body)) {
 		return body
 	}

@@ -29,8 +29,8 @@ func errTooLarge(file string) error {
 }
 
 // childKey returns the S3 key of a nested stack's template. It is new for each change set, so that a plan and its apply
-// both change every URL and get the same changes. An apply's keys are outside "chant-*", which may expire and part of
-// which plans can write.
+// both change every URL and get the same changes. An apply's keys are under "chant/", because those under "chant-*" may
+// expire, and plans can write some of them.
 func (up *uploader) childKey(set *changeSet, handle string) string {
 	key := set.name + "/" + strings.TrimPrefix(handle, handlePrefix) + ".template"
 	if set.temporary() {

@@ -19,7 +19,7 @@ func (d *deployment) convert(o *object) error {
 		if f.Value.Kind != project.String {
 			return problem(f.Value, "a label must be a string; quote it")
 		}
-		if !strings.Contains(f.Name, "/") && o.kind != "IAMServiceAccount" { // the others are Kubernetes' own
+		if !strings.Contains(f.Name, "/") && o.kind != "IAMServiceAccount" { // labels with "/" are only for Kubernetes
 			o.body = set(o.body, []string{"labels", f.Name}, nil, digest.StringOf(f.Value.Text))
 		}
 	}

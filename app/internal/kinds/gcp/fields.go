@@ -38,7 +38,7 @@ func isZero(v digest.Value) bool {
 	return v.IsNull() || slices.Contains([]string{"false", "0", `""`, "[]"}, v.String())
 }
 
-// fate says whether a field that has left the manifest is removed, is reset or stays.
+// fate says what happens to a field that the manifest no longer sets: it is removed, is reset or stays.
 func (o *object) fate(f rest.Dropped) rest.Fate {
 	locked, _ := f.Live.Get("isLocked").Bool()
 	switch {
@@ -46,7 +46,7 @@ func (o *object) fate(f rest.Dropped) rest.Fate {
 		return rest.Fate{ByField: true}
 	case locked, slices.Contains(o.immutable, topField(f.Path)), f.Path == "template.containers":
 		return rest.Fate{Stays: !isZero(f.Live), Reset: f.Live}
-	case f.Path == "iamConfiguration.uniformBucketLevelAccess": // Google locks it after 90 days
+	case f.Path == "iamConfiguration.uniformBucketLevelAccess": // it cannot be turned off after 90 days
 		return rest.Fate{Stays: !isZero(f.Live.Get("enabled")), Reset: f.Live}
 	}
 	standard, _ := digest.Decode([]byte(defaults[o.kind][f.Path])) // absent if there is none

@@ -83,7 +83,7 @@ func (d *deployment) subscriptions(ctx context.Context, topic *object) (all []ki
 
 func (d *deployment) delete(ctx context.Context, o *object, live digest.Value) error {
 	address := d.url(o, o.path)
-	switch o.host { // Pub/Sub and IAM take no condition
+	switch o.host { // Pub/Sub and IAM have no conditional delete
 	case "storage":
 		address += "?ifMetagenerationMatch=" + url.QueryEscape(rest.Text(live.Get("metageneration")))
 	case "secretmanager", "run":

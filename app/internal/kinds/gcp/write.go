@@ -37,7 +37,7 @@ func (d *deployment) update(o *object, patch map[string]digest.Value) rest.Reque
 		for key, v := range patch {
 			r.Body = set(r.Body, []string{key}, nil, withNulls(v, o.live.Get(key)))
 		}
-		if !patch["iamConfiguration"].IsAbsent() { // the old name of the setting would contradict the new one
+		if !patch["iamConfiguration"].IsAbsent() { // drop the setting's old name, which would contradict it
 			r.Body = set(r.Body, []string{"iamConfiguration", "bucketPolicyOnly"}, nil, digest.Value{})
 		}
 	case "secretmanager":

@@ -15,7 +15,7 @@ import (
 func (s *suite) policies() {
 	banned := s.plan(s.target("banned-value"))
 	text := "banned-value"
-	if s.ContentAddressed { // it shows a hash in place of the value
+	if s.ContentAddressed { // such a plan shows the value's hash instead
 		text = fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	}
 	for _, e := range banned.Part.Entries {

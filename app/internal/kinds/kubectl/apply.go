@@ -62,7 +62,7 @@ func takeSlot(ctx context.Context, pool *exec.Pool) (release func(), err error) 
 // recheck plans again and reports whether the result differs from the saved plan.
 func (c *client) recheck(ctx context.Context, p *plan) (all []change, moved bool, err error) {
 	all, err = c.compare(ctx, p)
-	if errors.Is(err, errConflict) { // the plan had none
+	if errors.Is(err, errConflict) { // a conflict that the saved plan did not have
 		c.log(err.Error())
 		return nil, true, nil
 	}

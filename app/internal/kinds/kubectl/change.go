@@ -22,11 +22,11 @@ type change struct {
 	action     changeset.Action
 	attributes []changeset.Attribute
 	identity   []changeset.Attribute
-	secrets    []string // whose names are not in their paths
+	secrets    []string // values to hide although their paths do not look secret
 	rewrite    object   // absent if server-side apply makes the change
 	warnings   []string
-	// redundant are the field managers of other stacks that own only what this step owns too. inheritable says that the
-	// object comes from another stack, which still holds fields that the manifest lacks.
+	// redundant are the field managers of other stacks whose fields this step owns too. inheritable is set if the
+	// object comes from another stack, which still owns fields that the manifest lacks.
 	redundant   []string
 	inheritable bool
 }
@@ -70,7 +70,7 @@ func newChange(desired, live, dryRun object) change {
 func leaves(o object) fields {
 	found := fields{}
 	flatten(found, "", with(o.normalized().withMeta(fields{"name": {}, "namespace": {}}).Value, fields{"kind": {}}))
-	delete(found, "metadata") // present only if empty
+	delete(found, "metadata") // left only if it is empty
 	return found
 }
 

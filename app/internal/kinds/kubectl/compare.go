@@ -115,7 +115,7 @@ func (c *client) tryApply(ctx context.Context, s step, objects []object, live ma
 	}
 	refused = map[string]error{}
 	for _, o := range objects {
-		if live[o.address()].typ() == jobType { // kubectl's errors do not name the namespace
+		if live[o.address()].typ() == jobType { // try each Job alone: kubectl's errors omit the namespace
 			_, refused[o.address()] = try(o)
 		}
 	}

@@ -50,7 +50,7 @@ func (c *client) writeAll(ctx context.Context, s step, all []change) error {
 	for _, ch := range all {
 		switch typ := ch.object.typ(); {
 		case ch.action == changeset.Delete:
-		case ch.action == changeset.NoOp && typ == jobType: // it would run again if it has expired
+		case ch.action == changeset.NoOp && typ == jobType: // skip it: applying an expired Job would run it again
 		case typ == "Namespace":
 			namespaces = append(namespaces, ch)
 		case typ == crdType:
@@ -84,7 +84,7 @@ func objectsOf(all []change) (objects []object) {
 }
 
 func (c *client) applyInOrder(ctx context.Context, s step, all []change) error {
-	s.TakeOver = nil // the rewrites and replacements are the only takeovers that the plan listed
+	s.TakeOver = nil // take over only in the rewrites and replacements that were planned
 	next := 0
 	for i, ch := range all {
 		displaces := ch.startsAnew() && !ch.live.IsAbsent()

@@ -20,8 +20,8 @@ func (o object) expires() bool {
 	return o.typ() == jobType && !o.Get("spec").Get("ttlSecondsAfterFinished").IsNull()
 }
 
-// witnesses returns the objects of the last applied version that do not expire, and whether they show that it was really
-// deployed. It may not have been, if it is only the commit at which chant started.
+// witnesses returns the non-expiring objects of the last applied version, and whether they show that it was really
+// deployed. It may not have been, if it is just the commit at which chant was set up.
 func (p *plan) witnesses(past history, all []change) (references []object, deployed bool) {
 	for _, ch := range all {
 		if then := past.applied[ch.object.address()]; !then.IsAbsent() && !then.expires() && !ch.object.expires() {

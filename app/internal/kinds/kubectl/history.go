@@ -69,7 +69,7 @@ func (h history) edited(o object) bool {
 	return h.applied[o.address()].IsAbsent() || !h.otherVersion(o).IsAbsent()
 }
 
-// marked reports whether an unfinished apply has left its mark on a live object.
+// marked reports whether an unfinished apply has written a live object, as shown by the field manager markManager.
 func (h history) marked(live object) bool {
 	return len(h.unfinished) > 0 && live.appliedBy(markManager)
 }

@@ -16,7 +16,7 @@ func (c *client) setMarks(ctx context.Context, s step, objects []object, marked 
 	live, err := c.get(ctx, objects...)
 	var patches []object
 	for _, o := range live {
-		meta := fields{"uid": o.Get("metadata").Get("uid")} // so that nothing is created
+		meta := fields{"uid": o.Get("metadata").Get("uid")} // with a UID, the write cannot create an object
 		if marked {
 			meta["labels"] = digest.ObjectOf(fields{stackLabel: digest.StringOf(s.Stack)})
 		}

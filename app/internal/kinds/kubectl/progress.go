@@ -28,7 +28,7 @@ func (c *client) track(objects []object, output string, err error) {
 			c.wrote(o, record.OutcomeApplied)
 		case written[name] == 0:
 			c.wrote(o, record.OutcomeFailed)
-		default: // kubectl does not print the namespace
+		default: // the name is in several namespaces, which kubectl omits
 			c.wrote(o, record.OutcomeUnknown)
 		}
 	}

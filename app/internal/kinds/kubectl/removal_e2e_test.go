@@ -193,7 +193,7 @@ func (c cluster) upstream(t *testing.T) {
 	} {
 		target := c.version(t, "downstream", manifest)
 		target.Secrets = []digest.Value{digest.StringOf("hunter2")}
-		if manifest == binding { // an administrator may bind a role that does not exist
+		if manifest == binding { // only an administrator may bind a missing role
 			target.Credentials = limited.admin
 		}
 		_, err := c.Plan(t.Context(), target, nil)

@@ -54,7 +54,7 @@ func (c *client) planChange(ctx context.Context, s step, o, live, dryRun object)
 		return change{}, err
 	}
 	ch := newChange(o, live, results[o.address()])
-	if slices.ContainsFunc(ch.attributes, func(a changeset.Attribute) bool { return a.Unknown }) { // the dry run's placeholder would be written
+	if slices.ContainsFunc(ch.attributes, func(a changeset.Attribute) bool { return a.Unknown }) { // it would write the dry run's placeholder
 		return ch, userError("%s cannot get a new port or address while it is taken over; merge the takeover first", o.address())
 	}
 	ch.action, ch.rewrite = changeset.Update, whole
@@ -76,7 +76,7 @@ func (c *client) rewrite(ctx context.Context, whole object) error {
 	if err := c.report(c.run(ctx, []object{whole}, "replace", "--filename=-", "--field-manager="+rewriteManager)); err != nil {
 		return err
 	}
-	// The update made its own manager the owner of what it changed.
+	// Restore managedFields, because the update made rewriteManager the owner of what it changed.
 	patch := `{"metadata": {"managedFields": ` + whole.Get("metadata").Get("managedFields").String() + `}}`
 	_, err := c.run(ctx, []object{whole}, "patch", "--filename=-", "--field-manager="+rewriteManager, "--type=merge", "--patch="+patch)
 	return err

@@ -26,7 +26,7 @@ func (c *client) discover(ctx context.Context, objects []object) error {
 		return err
 	}
 	types := map[string]resource{}
-	maps.Copy(types, c.types) // a planned delete needs its type, even if that is unavailable now
+	maps.Copy(types, c.types) // keep known types: a planned delete needs one even if it is unavailable
 	for line := range strings.Lines(string(res.Stdout)) {
 		if columns := strings.Fields(line); len(columns) >= 4 {
 			last := columns[len(columns)-3:] // API version, namespaced, kind

@@ -107,13 +107,13 @@ func (c *client) jobQuery(job object) string {
 	return c.collection(job, "jobs") + "?fieldSelector=" + url.QueryEscape("metadata.name="+job.meta("name"))
 }
 
-// bookmark returns the present resource version of all Jobs, if o expires and may be listed. The Job's
-// own version can be older than the events that the server keeps.
+// bookmark returns the current resource version of the list of Jobs, to replay events from. It is "" unless o expires
+// and may be listed. The Job's own version can be older than the events that the server keeps.
 func (c *client) bookmark(ctx context.Context, o object) string {
 	if !o.expires() {
 		return ""
 	}
-	res, _ := c.raw(ctx, "get", c.jobQuery(o)) // it matters only if lastState is needed, which then says so
+	res, _ := c.raw(ctx, "get", c.jobQuery(o)) // lastState reports a missing version if it needs one
 	list, _ := digest.Decode(res.Stdout)
 	return text(list, "metadata", "resourceVersion")
 }

@@ -39,7 +39,7 @@ func (r Response) failure() error {
 	text := fmt.Sprintf("HTTP %d %s", r.Status, cmp.Or(Message(r.Body), http.StatusText(r.Status)))
 	switch r.Status {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		if Field(r.Body, "message").IsNull() { // otherwise the service itself refuses, as App Service does for quota
+		if Field(r.Body, "message").IsNull() { // with a message, it may be another refusal, such as a quota
 			text += "; check the credentials, and grant them this permission"
 		}
 	case http.StatusPreconditionFailed:

@@ -257,7 +257,7 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 			s.log(string(c.Action()) + " " + c.Address)
 			if err := c.Write(ctx); err != nil {
 				progress.End(s.mask(c.Address), record.OutcomeFailed)
-				if ctx.Err() != nil { // the cloud may still finish it
+				if ctx.Err() != nil { // cancelled, but the cloud may still finish the write
 					progress.LoseProcess()
 				}
 				return engine.Outcome{Error: s.mask(err.Error()), Progress: progress}

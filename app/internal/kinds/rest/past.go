@@ -65,7 +65,7 @@ func (d driver) past(ctx context.Context, s *session, src Source, h History) (p 
 	if err != nil {
 		return p, err
 	}
-	s.listedSecrets = nil // the plan finds today's own
+	s.listedSecrets = nil // keep only those of earlier versions; the plan finds the current ones
 	for _, version := range h.Earlier {
 		inventory, err := d.list(ctx, s, version)
 		if err != nil {

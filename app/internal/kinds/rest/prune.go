@@ -138,7 +138,7 @@ func (c *candidate) left(reason string) string {
 
 func (c *candidate) change(parentGoes bool) Change {
 	return Change{Address: c.Address, Type: c.Type, Exists: true, deletes: true, identity: c.Identity, Write: func(ctx context.Context) error {
-		if c.Stays != "" { // it went with its parent
+		if c.Stays != "" { // it was deleted with its parent
 			return nil
 		}
 		err := c.Delete(ctx)
@@ -149,8 +149,8 @@ func (c *candidate) change(parentGoes bool) Change {
 	}}
 }
 
-// listed returns the changes with the deletions by address, because their own order depends on
-// which earlier versions there are.
+// listed returns the changes with the deletions sorted by address. The order of deletion depends on which earlier
+// versions exist, so it is not stable.
 func (p Plan) listed() []Change {
 	changes := slices.Clone(p.Changes)
 	if first := slices.IndexFunc(changes, func(c Change) bool { return c.deletes }); first >= 0 {

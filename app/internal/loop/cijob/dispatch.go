@@ -88,7 +88,7 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 	}
 	t, err := a.GreenTarget(ctx, a.client, a.at)
 	a.run.Cause.Commit = t.Commit
-	if err != nil || t.Commit == "" { // GitLab runs it on a green tag
+	if err != nil || t.Commit == "" { // GitLab starts the pipeline on a green tag, so one must exist
 		return err
 	}
 	last, err := a.last(ctx)
@@ -194,7 +194,7 @@ func (a *dispatcher) takeResult(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The job of a wave also leaves a pending status if the next wave's job dies.
+	// A pending status may also mean that the next wave's job died. With waves, check the ledger for a waiting gate.
 	waits := a.at.Env.WaveGate == "" || len(gate.Waiting(lines, a.Now())) > 0 || approvalsIn(lines) > a.run.Cause.Approvals
 	pendingByJob := left.State == forges.StatusPending && left.Description != a.run.Description
 	atGate := pendingByJob && waits

@@ -116,7 +116,7 @@ func (r Runner) publishMerged(ctx context.Context, client *repository.Client, nu
 	v.Note.Warnings = whole.Note.Warnings
 	v.Note.Story.Final = m != nil && v.Standing.State.Final()
 	err = errors.Join(recordErr, r.write().PublishNote(ctx, client, number, v.Note), r.write().MentionOnStop(ctx, client, change, v))
-	if change.Head != whole.Note.Report.Head { // that commit gets the status of the whole apply
+	if change.Head != whole.Note.Report.Head { // otherwise the head already has the whole apply's status
 		err = errors.Join(err, r.write().ShowStatuses(ctx, client, change, v))
 	}
 	return errors.Join(err, r.write().ResolveAlerts(ctx, client, number, alerts.Pull{Places: []alerts.Place{publish.AlertPlace(v, number)}}))

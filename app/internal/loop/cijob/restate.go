@@ -45,8 +45,8 @@ func (r Runner) restateOpen(ctx context.Context, client *repository.Client) erro
 	if r.Job.Polled {
 		return nil
 	}
-	repository.SetSnapshot(client, nil)     // it predates the apply's writes
-	snap, err := client.Ledger.Fetched(ctx) // which has them
+	repository.SetSnapshot(client, nil)     // the cached snapshot predates the apply's writes
+	snap, err := client.Ledger.Fetched(ctx) // the clone's ledger has those writes
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in appl
 	}
 	show := func(ctx context.Context, state, description string) {
 		v := pullview.ProgressView(at, project.StageApply, state, description)
-		if at.Env.InCI() { // the server follows the job in the statuses
+		if at.Env.InCI() { // leave the statuses, from which the server reads the job's progress
 			v.Statuses = nil
 		}
 		var err error

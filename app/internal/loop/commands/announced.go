@@ -56,8 +56,9 @@ func MayStop(ctx context.Context, client *repository.Client, event engine.Event)
 	return a.verdict.Withdraws || slices.ContainsFunc(commands, isStop), err
 }
 
-// Announced returns the comments and reviews in a webhook that the server must wait for the forge to return. The caller sets
-// their times. It leaves out a comment that has an ID and stops no apply, because that comment's own job waits for it.
+// Announced returns the comments and reviews in a webhook that the server must wait for, until the forge's API returns
+// them. The caller sets their times. It omits a comment that has an ID and cannot stop an apply, because the job that
+// reads that comment already waits for it.
 func (h Handler) Announced(ctx context.Context, client *repository.Client, event engine.Event) (items unread.List, _ error) {
 	a := announcementOf(event)
 	commands, err := a.commands(ctx, client)
@@ -107,7 +108,7 @@ func stopsOf(ctx context.Context, client *repository.Client, c forges.Comment, c
 	if writer, err := repository.CanWrite(ctx, client, c.Author.Login); err != nil || !writer {
 		return nil, err
 	}
-	branch := client.DefaultBranch // "" on a pull request that is not merged
+	branch := client.DefaultBranch // becomes "" for an unmerged pull request
 	if c.Ref.Number > 0 {
 		change, err := client.Forge.Change(ctx, client.Repo, c.Ref.Number)
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {

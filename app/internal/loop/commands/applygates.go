@@ -91,7 +91,7 @@ func (f *applyGateFinder) ledgerGates(ctx context.Context, at place) (gates []op
 	}
 	return pendingGates(snap, scope, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
 		if f.Job != nil && f.Job.Silent {
-			return nil, nil // the apply's report says why an approval does not count
+			return nil, nil // skip the rule here; the apply checks it and reports why
 		}
 		return applying.RuleOnLedger(ctx, f.client, snap, scope, line)
 	})

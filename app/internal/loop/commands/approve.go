@@ -68,7 +68,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		return answer{}, err
 	}
 	if why == reconcile.NeedsSignature && repository.IsRuleChange(q.cmd.Finding, needs) {
-		why = "" // the merge's record checks the comment on the forge
+		why = "" // unsigned is fine: recording the merge verifies the comment
 	}
 	kind := note.Kind(why)
 	switch why {

@@ -21,7 +21,7 @@ func TestARefusedLineIsAnsweredWithOneThatCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The gate is another job's, so an accepted line is not written.
+	// The gate belongs to another CI job, so an accepted approval is not written to the ledger.
 	gates := []openGate{{line: report.Line{Op: "green-2", Gate: "pr-apply", Digest: d, Sources: hash("2")}}}
 	gates[0].plan = func(context.Context) (note.Asked, error) { return note.Asked{Document: &changeset.Document{}}, nil }
 	pick := func(line string) *note.Refused {

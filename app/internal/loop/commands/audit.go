@@ -46,7 +46,7 @@ func auditDetail(pulls []int, cmd command.Command, url string) string {
 		numbers = append(numbers, "#"+strconv.Itoa(number))
 	}
 	about := []rune(redact.Text(joinNonEmpty("; ", subjectOf(cmd), labelled("reason: ", cmd.Reason))))
-	if strings.HasPrefix(url, "#") { // a button of a pull request has no page of its own
+	if strings.HasPrefix(url, "#") { // for a button this is only an ID, not a link
 		url = ""
 	}
 	return joinNonEmpty("; ", strings.Join(numbers, " "), string(about[:min(len(about), maxAudited)]), url)

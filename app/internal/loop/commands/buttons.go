@@ -125,7 +125,7 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 	case p.Cancel:
 		return q.canceller().cancelJobs(ctx, hosting.CancelFilter{Number: p.Number})
 	}
-	// No head is given, so the plan of a fork still needs a comment that names it.
+	// A button names no head, so planning a fork still needs a comment that does.
 	return q.withRole(ctx, reconcile.Anyone, q.plan)
 }
 

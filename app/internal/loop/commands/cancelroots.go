@@ -19,15 +19,15 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// unfinished is what a merged pull request has yet to apply in one place.
+// unfinished is what a merged pull request has yet to apply in one environment and project.
 type unfinished struct {
 	at    place
 	merge string
 	roots []string
 }
 
-// findUnfinished returns what a merged pull request has yet to apply in each place. It returns nothing if the pull
-// request is not merged, or no environment applies by root.
+// findUnfinished returns what a merged pull request has yet to apply in each environment and project. It returns
+// nothing if the pull request is not merged, or no environment applies by root.
 func (c *canceller) findUnfinished(ctx context.Context) (all []unfinished, _ error) {
 	places := c.OfServer(c.places)
 	if c.change.State != engine.Merged || !slices.ContainsFunc(places, func(at place) bool { return at.Env.ByRoot }) {
@@ -92,7 +92,8 @@ func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter,
 		}
 		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, c.principal, gate.Timestamp(c.Now())) }
 		holdErr := repository.EditHolds(ctx, c.client, "Pull request cancelled", project.LedgerPrefix(u.at.Project), u.at.Env.Name, hold)
-		// The hold is written first, so each step is either running by now, and is interrupted, or will find the hold.
+		// The cancel is on the ledger first. So each step is either running and is interrupted here, or will find it
+		// there.
 		continuing, err := c.interrupt(ctx, which, u)
 		if err := errors.Join(holdErr, err); err != nil {
 			return answer{}, err

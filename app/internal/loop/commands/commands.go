@@ -93,7 +93,7 @@ func (q *request) withRole(ctx context.Context, needs reconcile.Role, run func(c
 	return a, nil
 }
 
-// locate reads the comment's pull request, and the places of its base branch. A comment on a commit
+// locate reads the comment's pull request, and the environments and projects of its base branch. A comment on a commit
 // is about the default branch, or the job's.
 func (q *request) locate(ctx context.Context) (err error) {
 	if q.places != nil {
@@ -115,12 +115,12 @@ func (q *request) locate(ctx context.Context) (err error) {
 	return err
 }
 
-// own returns the places that the host acts on.
+// own returns the environments and projects that this host acts on.
 func (q *request) own() []place {
 	return slices.DeleteFunc(slices.Clone(q.places), func(at place) bool { return !q.Job.Owns(at.Env.Name, at.Project) })
 }
 
-// raiseAffected reconciles the comment's pull request and branch.
+// raiseAffected queues the reconciliation of the comment's pull request and branch.
 func (q *request) raiseAffected(ctx context.Context) error {
 	if q.change.Number != 0 {
 		if err := q.Queue.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number)); err != nil {
@@ -130,8 +130,8 @@ func (q *request) raiseAffected(ctx context.Context) error {
 	return q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
 }
 
-// onServer runs a command for the places that the server runs. Its reply says what to do in those that CI jobs run, which
-// the command cannot reach.
+// onServer runs a command in the environments that the server runs. It cannot reach those that CI jobs run, so its
+// reply says what to do there.
 func (q *request) onServer(kind note.Kind, run func() (answer, error)) (answer, error) {
 	var names []string
 	for _, at := range q.OfJobs(q.own()) {

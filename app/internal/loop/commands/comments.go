@@ -61,7 +61,7 @@ type answer struct {
 	env     string // of an approval
 	rule    string // what decided the command, for the audit
 	digest  digest.Digest
-	// elsewhere reports that the command is for the CI job of another place, which replies instead.
+	// elsewhere reports that the command is for the CI job of another environment or project, which replies instead.
 	elsewhere bool
 	// start is what a CI job does once its reply is posted. It may be nil.
 	start func() error

@@ -26,7 +26,7 @@ import (
 
 // openGate is a plan that a comment can approve, with what an approval of it stores.
 type openGate struct {
-	line   report.Line // with Project
+	line   report.Line // the approve command, with its Project set
 	policy guards.Policy
 	since  time.Time
 	// document is nil if a job made the plan. The ledger or a later job has it then.
@@ -34,16 +34,16 @@ type openGate struct {
 	shown      guards.Shown
 	reviewRule func(context.Context) (*gate.ReviewRule, error)
 	pageURL    string
-	needs      []gate.Need      // from a job's note
+	needs      []gate.Need      // the missing owners and waivers, read from a CI job's note
 	scope      applygates.Scope // of an apply's gate
 	// plan reads the plan, for a reply that suggests its approve line. If it is nil, the plan is read from the ledger.
 	plan func(context.Context) (note.Asked, error)
 }
 
-// aboutPull reports whether a comment is about the plan of its pull request, and not about an apply. A comment from before
-// the merge still is, even if it is read afterwards; for a CI job, that ends once the commit is green.
+// aboutPull reports whether a comment is about its pull request's plan, and not about an apply. That includes a comment
+// from before the merge that is read after it, except in a CI job that is already applying.
 func (q *request) aboutPull() bool {
-	if q.Job == nil && strings.HasPrefix(q.cmd.Op, "green-") { // a direct push has no pull request of its own
+	if q.Job == nil && strings.HasPrefix(q.cmd.Op, "green-") { // it names a commit's gate, as for a direct push
 		return false
 	}
 	if q.Job == nil {

@@ -20,7 +20,7 @@ func (h Handler) read() gather.Reader { return gather.Reader{Host: h.Host} }
 
 func (h Handler) write() publish.Writer { return publish.Writer{Host: h.Host} }
 
-// newestRuns returns the newest stored apply of each place. It fails if the declaration is invalid.
+// newestRuns returns the newest stored apply of each environment and project. It fails if the declaration is invalid.
 func (h Handler) newestRuns(ctx context.Context, client *repository.Client, branch string, places []place) (runs []hosting.Run, err error) {
 	tip, err := client.TipOf(ctx, branch)
 	if err == nil && h.Job == nil {

@@ -41,8 +41,8 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 		return nil, err
 	}
 	then := current
-	// On an open pull request, an approve command with --sources identifies both the changes and the code. Only a shorter
-	// one needs the time of the comment, which comes from another clock, to find its plan.
+	// An approve command with --sources identifies both the changes and the code. Without that flag, or after the
+	// merge, find the plan by the time of the comment, although that is from the forge's clock.
 	shortLine := q.comment.Ref.ID != 0 && q.cmd.Sources == ""
 	if q.readAfterMerge() || shortLine {
 		nextSecond := repository.CommentTime(q.comment).Add(time.Second)
@@ -51,8 +51,8 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 	return datePlans(current, then, q.readAfterMerge()), err
 }
 
-// datePlans returns the current plans, and sets since for each that is not among then, the plans shown when the comment
-// was posted. If merged is set, the plans of then that were replaced come first.
+// datePlans returns the current plans. then has the plans that were shown when the comment was posted; any other gets
+// its since set. If merged is set, the result starts with the plans in then that were replaced.
 func datePlans(current, then []hosting.Plan, merged bool) (plans []datedPlan) {
 	for _, p := range then {
 		if merged && !hasSameLine(current, p) {

@@ -48,7 +48,7 @@ func (h Handler) rerunPull(ctx context.Context, client *repository.Client, sha s
 	if err != nil {
 		return err
 	}
-	if !q.change.Fork { // a fork's plan needs a comment that names the head
+	if !q.change.Fork { // never for a fork, whose head must be named in a comment
 		q.cmd.Head = sha
 	}
 	a, err := q.press(ctx, p)
@@ -57,7 +57,7 @@ func (h Handler) rerunPull(ctx context.Context, client *repository.Client, sha s
 		return err
 	case a.rule == string(note.NoPermission):
 		a.refused = &note.Refused{}
-	case a.refused != nil: // GitHub shows no response to a press
+	case a.refused != nil: // reply in a comment: GitHub's button shows no result
 		marker := fmt.Sprintf("%srerun:%d:%s:%s -->", repository.CommentMarker, p.Number, sha, a.refused.Kind)
 		err = h.Poster.Once(ctx, client, p.Number, marker, note.Mention(p.Login)+" asked to plan again from the check run.\n\n"+note.Refusal(*a.refused))
 	}

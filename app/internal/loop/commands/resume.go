@@ -46,7 +46,7 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 	case q.change.Number == 0:
 	case q.change.State == engine.Closed:
 		return refusal(note.ClosedUnmerged, note.Refused{}), nil
-	case q.change.State == engine.Open || q.comment.CreatedAt.Before(q.change.MergedAt): // it may be read late
+	case q.change.State == engine.Open || q.comment.CreatedAt.Before(q.change.MergedAt): // or posted while it was open
 		return refusal(note.AppliesAfterMerge, note.Refused{}), nil
 	default:
 		ask.Merge, err = repository.MergeCommit(ctx, q.client, q.change)
@@ -122,8 +122,8 @@ func (rs *resumer) resumeIn(ctx context.Context, places []place, ask rootstate.R
 	return a, nil
 }
 
-// resumption decides which roots of a place a request resumes. On a server that needs applyOnMerge. A CI job can get that
-// setting from a flag.
+// resumption decides which roots of an environment and project a request resumes. A server resumes them only with
+// applyOnMerge; a CI job can get that setting from a flag.
 func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, ask rootstate.Request) (rootstate.Resumption, error) {
 	switch {
 	case t.Commit == "" || t.Refusal != "":
@@ -147,8 +147,8 @@ func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, 
 	return rootstate.Resumption{}, nil
 }
 
-// runningHere returns the applies that this server is running in a place. Those of CI jobs are not stored, so it returns
-// none there.
+// runningHere returns the applies that this server is running in an environment and project. Those of CI jobs are not
+// stored, so it returns none there.
 func (rs *resumer) runningHere(ctx context.Context, at place) ([]hosting.Run, error) {
 	if rs.ByJob(at) {
 		return nil, nil
@@ -156,7 +156,8 @@ func (rs *resumer) runningHere(ctx context.Context, at place) ([]hosting.Run, er
 	return rs.Store.Running(ctx, rs.client.Repo, at.Env.Name, at.Project)
 }
 
-// resume asks for the apply of a place. A job gets a function that does so, to call once it has replied.
+// resume asks for an apply in an environment and project. A CI job gets a function that does so, to call after its
+// reply.
 func (rs *resumer) resume(ctx context.Context, at place, t applying.Target, scope rootstate.Scope) (start func() error, _ error) {
 	endHolds := func() error { return applying.EndHolds(ctx, rs.client, at.Project, at.Env.Name, scope) }
 	switch {

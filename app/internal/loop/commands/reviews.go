@@ -131,7 +131,7 @@ func (h Handler) reviewAt(ctx context.Context, client *repository.Client, change
 		}
 	}
 	a.digest = v.Plan.Report.Digest
-	if v.Plan.NothingDue && reason == "" { // nobody has to approve it, so the reviewer need not be an approver
+	if v.Plan.NothingDue && reason == "" { // an empty plan needs no approval, so do not reply
 		a.reply = ""
 	} else if a.refused != nil && v.Note.Report.Approval.Status != report.Approved {
 		a.refused.Forge = client.Repo.Instance
@@ -147,7 +147,7 @@ func isMistimed(kind note.Kind) bool {
 }
 
 func (q *request) approveByReview(ctx context.Context, v pullview.View, review forges.Review) (answer, error) {
-	if q.change.State == engine.Merged { // the review is from before the merge, and the note has changed since
+	if q.change.State == engine.Merged { // the review predates the merge, so treat the pull request as open
 		q.change.State = engine.Open
 	} else if shown, err := q.write().NoteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
 		return refusalIn(v, note.ReviewNoHistory), err

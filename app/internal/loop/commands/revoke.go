@@ -132,8 +132,8 @@ func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Sna
 	return out, errors.Join(err, listErr)
 }
 
-// applyRevocations returns the revocations for the branch's newest applies, in each place that is declared or has
-// records.
+// applyRevocations returns the revocations for the branch's newest applies, in each environment and project that is
+// declared or has records.
 func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	places := slices.Clone(f.places)
 	projectNames, err := ledgerDirs(snap, "_members")
@@ -171,7 +171,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 			}
 		}
 		for _, g := range a.Earlier {
-			if _, _, ofPull := project.PullOf(g.Op); !ofPull { // that would mark another pull request as revoked
+			if _, _, ofPull := project.PullOf(g.Op); !ofPull { // never revoke another pull request's approval
 				out = append(out, f.revocation(at.Project, g.Op, g.Gate, at.Env.Name))
 			}
 		}

@@ -137,10 +137,10 @@ func (t thread) read(ctx context.Context, listing error) error {
 		return nil
 	}
 	self, err := t.client.Forge.Self(ctx)
-	if err != nil && !hosting.IsRejection(err) { // the account's name is only one way to address chant
+	if err != nil && !hosting.IsRejection(err) { // without it, "chant" still starts a command
 		return err
 	}
-	self.ID = 0 // a job may use the token of a person who also comments
+	self.ID = 0 // do not skip its comments: the token may be a person's
 	slices.SortStableFunc(t.comments, func(a, b forges.Comment) int { return a.CreatedAt.Compare(b.CreatedAt) })
 	q := &request{Handler: t.Handler, client: t.client, self: self, change: t.change, branch: t.Job.Branch, comments: t.comments}
 	for _, listed := range t.comments {
@@ -226,7 +226,7 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 	switch {
 	case t.onlyEnv && !aboutEnv(cmd) && !revokes && cmd.Verb != "" && cmd.Verb != command.Apply:
 		return false
-	case own.InCI() && cmd.Verb != command.Revoke: // the server answers, and what it refused must not count here
+	case own.InCI() && cmd.Verb != command.Revoke: // leave it to the server, which may have refused it
 		return false
 	case !isGateCommand(cmd):
 		return t.answers(q.comment) || t.Job.Silent && cmd.Verb == ""
@@ -251,7 +251,7 @@ func (t thread) answer(ctx context.Context, q *request, a answer) error {
 		reply = cmp.Or(reply, "Done.\n")
 	}
 	if !t.answers(q.comment) || q.places[0].Env.InCI() {
-		if a.refused == nil { // it is on the ledger, so no later job will react to it
+		if a.refused == nil { // react now: later jobs will see it as handled
 			_ = t.client.Forge.React(ctx, t.client.Repo, q.comment.Ref, reaction)
 		}
 		return nil

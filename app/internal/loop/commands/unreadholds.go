@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// ReportUnread says on a pull request that an announced comment or review cannot be read. If it was a cancel, that is
-// carried out now, because later would be too late and `chant apply` can undo it.
+// ReportUnread says on a pull request that a comment or review named by a webhook cannot be read. If it was a cancel,
+// that is carried out now anyway: later would be too late, and `chant apply` can undo it.
 func (h Handler) ReportUnread(ctx context.Context, client *repository.Client, item unread.Item) error {
 	text := gather.UnreadDetails(item)
 	if item.Cancels() {
@@ -29,13 +29,13 @@ func (h Handler) ReportUnread(ctx context.Context, client *repository.Client, it
 		text = "A webhook announced " + gather.DescribeUnread(item, note.Inline) + ", but chant cannot read it from the forge. " +
 			"The applies that it could stop are cancelled. To resume them, comment `chant apply`.\n"
 	}
-	if item.Ref.Number == 0 { // the statuses and the notes of the merges say it
+	if item.Ref.Number == 0 { // on a commit, the statuses and notes already say it
 		return nil
 	}
 	return h.Poster.Once(ctx, client, item.Ref.Number, publish.UnreadMarker(item), text)
 }
 
-// ResolveUnread resolves the comment of ReportUnread when the item's hold has ended.
+// ResolveUnread marks the comment of ReportUnread as resolved, once the item no longer blocks applies.
 func ResolveUnread(ctx context.Context, r Handler, client *repository.Client, item unread.Item) {
 	r.write().ResolveOwn(ctx, client, item.Ref.Number, publish.UnreadMarker(item), alerts.NotHeld)
 }

@@ -42,7 +42,7 @@ func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, chang
 		if err != nil || len(last.Failed) == 0 {
 			return mergestatus.Wait{}, err
 		}
-		return BlockedByPush(last.Rejected), nil // the tag that would revoke the green one may have been rejected
+		return BlockedByPush(last.Rejected), nil // green, but a check failed: the revoking tag may have been rejected
 	}
 	for _, c := range line {
 		last, err = r.ObstacleAt(ctx, client, TickFact(c.SHA))
@@ -171,6 +171,6 @@ func (r Reader) ExplainMerge(ctx context.Context, client *repository.Client, cha
 	if !why.Failure && checks != "" {
 		return checks, nil
 	}
-	_, list, _ := strings.Cut(checks, "\n") // Details replaces the first line
+	_, list, _ := strings.Cut(checks, "\n") // why.Details replaces the first line of checks
 	return why.Details + list, nil
 }

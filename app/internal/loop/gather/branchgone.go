@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// goneBranch returns the branch that the default branch's declaration deploys, if that no longer exists, and
-// its places. It returns none for a branch that has an environment of its own.
+// goneBranch returns the branch that the default branch's declaration deploys, if that no longer exists, and its
+// environments and projects. It returns none for a branch that has an environment of its own.
 func (r Reader) goneBranch(ctx context.Context, client *repository.Client, b repository.Bound, branch string) (string, []place, error) {
 	if len(b.EnvsOf(branch, r.DefaultEnv)) > 0 {
 		return "", nil, nil

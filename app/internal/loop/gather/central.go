@@ -43,7 +43,7 @@ func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, ch
 		return report.Approval{}, err
 	}
 	who := client.Approvers(policy.Env, nil)
-	if policy.ReviewRules { // the cached authors are mapped by the central rules that are enforced
+	if policy.ReviewRules { // read the authors again: the cached ones are mapped by other rules
 		authors, err := client.Authors(ctx, change, plan.Report.Base)
 		if err != nil {
 			return report.Approval{}, err
@@ -72,7 +72,7 @@ func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Clien
 		in.Warnings = append(in.Warnings, "nothing applies in "+plan.Env+" for now: "+stop.Description+".")
 	}
 	for _, rule := range rules.In(plan.Env).OnTrial() {
-		rule.Policy = "" // its findings are in the plan
+		rule.Policy = "" // the plan already shows the policy's findings
 		required := central.Requires(client.Repo.Instance, rule.CentralRule)
 		if required == "" {
 			continue

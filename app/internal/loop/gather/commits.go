@@ -20,7 +20,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// ReadCommits reads what the statuses of a place's commits are derived from. due is the commit whose apply is due, or "".
+// ReadCommits reads the facts for the apply statuses of commits, in one environment and project. due is the commit
+// whose apply is due, or "".
 func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) (mergestatus.Commits, error) {
 	head := newest.Apply.Report.Head
 	facts := mergestatus.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]mergestatus.Status{}}
@@ -30,7 +31,7 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	if err := errors.Join(awaitedErr, retryErr, err); err != nil {
 		return facts, err
 	}
-	hint := strings.Replace(hosting.RetryHint, "chant apply", "chant apply "+at.Env.Name, 1) // which works on any pull request
+	hint := strings.Replace(hosting.RetryHint, "chant apply", "chant apply "+at.Env.Name, 1) // valid on any pull request
 	for _, run := range append(awaited, newest) {
 		s := hosting.RunCommitStatus(run, hint)
 		s.Summary = withPushHint(s.Summary, run.Apply)

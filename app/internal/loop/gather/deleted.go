@@ -15,7 +15,7 @@ import (
 
 // deletedViews ends a merge in the environments that were deleted while it waited. present are the views of all others.
 func (r Reader) deletedViews(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, change engine.Change, present []pullview.View) (views []pullview.View, _ error) {
-	if slices.ContainsFunc(present, func(v pullview.View) bool { return v.Predates }) { // a new name takes over what waits
+	if slices.ContainsFunc(present, func(v pullview.View) bool { return v.Predates }) { // a rename takes the merge over
 		return nil, nil
 	}
 	states, err := pullview.StatesFact(change.Number).Load(ctx, r.Facts, client.Repo)
@@ -39,7 +39,7 @@ func (r Reader) deletedViews(ctx context.Context, client *repository.Client, sna
 	return views, nil
 }
 
-// leftUnapplied reports whether a place has recorded changes of a merge, and has not applied them.
+// leftUnapplied reports whether an environment has recorded changes of a merge, and has not applied them.
 func leftUnapplied(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, change engine.Change, at place) (bool, error) {
 	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, change.MergeCommit)
 	if err != nil || m == nil || m.PR == nil || *m.PR != change.Number || m.Status == string(report.Nothing) {

@@ -20,12 +20,12 @@ type Dispatched struct {
 	URL         string `json:"url"`
 }
 
-// DispatchFact stores a place's Dispatched.
+// DispatchFact stores the last apply job started in an environment and project.
 func DispatchFact(at place) hosting.Fact[Dispatched] {
 	return hosting.NewFact[Dispatched]("ci-run", at.Env.Name, at.Project)
 }
 
-// RequestFact stores the last request for a place's apply job.
+// RequestFact stores the last request for an apply job in an environment and project.
 func RequestFact(at place) hosting.Fact[string] {
 	return hosting.NewFact[string]("ci-request", at.Env.Name, at.Project)
 }
@@ -35,5 +35,5 @@ type Cause struct {
 	Commit    string `json:"commit"`
 	Approvals int    `json:"approvals"`      // at the commit's own gates
 	Request   string `json:"request"`        // the last `chant apply` comment
-	News      string `json:"news,omitempty"` // see record.Mark
+	News      string `json:"news,omitempty"` // summarises new approvals and requests; see record.Mark
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// ApplyDue returns the newest green commit of a place, and whether it needs a new run.
+// ApplyDue returns the newest green commit for an environment and project, and whether it needs a new run.
 func (r Reader) ApplyDue(ctx context.Context, client *repository.Client, at place) (commit string, due bool, err error) {
 	t, err := r.GreenTarget(ctx, client, at)
 	if err == nil && t.Commit != "" {
@@ -50,7 +50,7 @@ func (r Reader) TargetDue(ctx context.Context, client *repository.Client, t appl
 	case err != nil || apply.Due() || applying.OpenCorrection(run.Apply):
 	case len(running) > 0:
 		apply.Changed, err = applying.DueBeside(ctx, client, t, run.Apply, hosting.Applies(running), r.Now())
-	case applying.HasBusy(run.Apply): // what it left to other applies has ended
+	case applying.HasBusy(run.Apply): // the concurrent applies that it waited for have ended
 		apply.Changed = true
 	default:
 		apply.Changed, err = applying.Resumable(ctx, client, t, r.Now())
@@ -100,7 +100,7 @@ func (r Reader) ofRun(ctx context.Context, client *repository.Client, run hostin
 		apply.Changed = !slices.ContainsFunc(a.Open, func(mark string) bool { return mark == "" || groups.IsOpen(mark) })
 		if _, unreadable := errors.AsType[guards.GroupsUnreadableError](err); unreadable {
 			apply.Changed = true
-			err = nil // the apply reports it, once
+			err = nil // start an apply, which reports the error
 		}
 	}
 	return apply, err

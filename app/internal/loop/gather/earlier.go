@@ -76,7 +76,7 @@ func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, co
 	return earlier, err
 }
 
-// stoppedWhole returns a place's newest run if that applies all roots together and has stopped, or nil.
+// stoppedWhole returns an environment's newest run if that applies all roots together and has stopped, or nil.
 func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *mergestatus.Run, _ error) {
 	if b.ByJob(at) {
 		return whole, nil
@@ -89,7 +89,7 @@ func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *merges
 	return whole, err
 }
 
-// unappliedIn returns the records of those commits that another place has yet to apply.
+// unappliedIn returns the records of those commits that another environment has yet to apply.
 func (m *merge) unappliedIn(ctx context.Context, at place, commits []string) (merges []record.Merge, _ error) {
 	line, err := hosting.MainlineAt(m.client, m.snap, at).Of(ctx, m.change.BaseBranch)
 	if err != nil {

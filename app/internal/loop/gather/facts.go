@@ -34,7 +34,7 @@ type branchFacts struct {
 	merges, awaited []*merge
 }
 
-// merge reads the facts about a merge in one place.
+// merge reads the facts about a merge in one environment and project.
 type merge struct {
 	Reader
 
@@ -123,7 +123,7 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 	switch progress.State() {
 	case reconcile.NothingToApply:
 		return nil
-	case reconcile.RecordedOnly: // someone may have promoted it
+	case reconcile.RecordedOnly: // a promote may have applied it
 		return m.readApplied(ctx)
 	}
 	// A run that is in progress or applied describes the merge best.
@@ -182,8 +182,8 @@ func (m *merge) readDue(ctx context.Context) error {
 	return err
 }
 
-// recordDue reports whether a merge without a record is newer than the recorded commits. Until it is recorded,
-// a later fast-forward can hide it from the mainline.
+// recordDue reports whether a merge without a record is newer than the recorded commits. It checks by ancestry, because
+// a later fast-forward can hide an unrecorded merge from the mainline.
 func (m *merge) recordDue(ctx context.Context) (bool, error) {
 	due, err := Unrecorded(ctx, m.client, m.change.BaseBranch, m.at.Env)
 	_, unfetched := m.client.Clone.Resolve(ctx, m.change.MergeCommit+"^{commit}")
@@ -214,7 +214,7 @@ func (m *merge) readJob(ctx context.Context) error {
 		return commit == m.change.MergeCommit || commit != "" && repository.Older(line, m.change.MergeCommit, commit)
 	}
 	progress.Passed = env.Applied != nil && reaches(env.Applied.Commit)
-	if err := m.readApplied(ctx); err != nil || progress.Passed || progress.Applied { // where roots apply separately, it may be applied before the rest
+	if err := m.readApplied(ctx); err != nil || progress.Passed || progress.Applied { // an apply by root may have finished this merge early
 		return err
 	}
 	job, err := m.lastJob(ctx)

@@ -21,8 +21,8 @@ func FreezesFact(branch string) hosting.Fact[[]Freeze] {
 	return hosting.NewFact[[]Freeze]("freezes", branch)
 }
 
-// StoreFreezes copies the freezes of a branch's places from the ledger. If it cannot read them, it keeps
-// the earlier copy. The statuses report that problem.
+// StoreFreezes copies the freezes of a branch's environments from the ledger. If it cannot read them, it keeps the
+// earlier copy. The statuses report that problem.
 func StoreFreezes(ctx context.Context, facts hosting.Facts, client *repository.Client, branch string, places []place) error {
 	freezes, readable := freezesIn(ctx, client, places)
 	if !readable {

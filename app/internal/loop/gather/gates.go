@@ -22,7 +22,7 @@ func PostedStatus(ctx context.Context, client *repository.Client, sha string, at
 	return s.Description, err
 }
 
-// GreenLines returns the gate records of a green commit in one place.
+// GreenLines returns the gate records of a green commit in one environment and project.
 func GreenLines(ctx context.Context, client *repository.Client, at place, commit string) ([]gate.Record, error) {
 	lines, err := GateLines(ctx, client, at.Project, project.OpGreen(commit, at.Project))
 	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err

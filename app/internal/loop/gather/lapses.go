@@ -18,7 +18,7 @@ type Lapses struct {
 	Cover  []report.Cover `json:"cover"`
 }
 
-// LapsesFact stores a place's Lapses.
+// LapsesFact stores the Lapses of an environment and project.
 func LapsesFact(env, projectName string) hosting.Fact[Lapses] {
 	return hosting.NewFact[Lapses]("lapses", env, projectName)
 }

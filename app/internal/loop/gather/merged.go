@@ -60,7 +60,7 @@ func (r Reader) MergedViews(ctx context.Context, client *repository.Client, chan
 	return append(views, deleted...), err
 }
 
-// invalidViews reports an invalid declaration in the places that the pull request had.
+// invalidViews reports an invalid declaration in the environments and projects that the pull request had.
 func (r Reader) invalidViews(ctx context.Context, repo engine.Repo, number int, problem error) ([]pullview.View, error) {
 	if errors.Is(problem, project.ErrNoDeclaration) {
 		return nil, nil
@@ -110,7 +110,7 @@ func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, er
 	if merged := m.facts.Record; merged != nil && merged.Own != nil {
 		in.Story.Inherited = mergestatus.InheritedParts(lineage.NotIn(*merged, plan.Document))
 	}
-	in.Report.Approval.Includes = nil                             // after the merge, this note cannot approve other merges
-	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote
+	in.Report.Approval.Includes = nil                             // a merged note cannot approve other merges
+	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // a finished merge needs no advice to promote
 	return v.WithPlan(plan, in), err
 }

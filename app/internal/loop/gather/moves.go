@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// addWaitingMoves warns of the roots whose move from a former environment waits for its approval. It needs the holds
-// that AddOutlook reads.
+// addWaitingMoves warns of the roots whose move from a former environment waits for its approval. Call AddOutlook
+// first, which reads the stopped roots.
 func (r Reader) addWaitingMoves(ctx context.Context, repo engine.Repo, plan hosting.Plan, in *note.Input) error {
 	var waiting []string
 	for _, m := range plan.Report.Members {

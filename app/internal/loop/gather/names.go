@@ -13,8 +13,8 @@ import (
 // maxLookups bounds the requests for one note.
 const maxLookups = 20
 
-// addAbsent warns of the people and teams who do not exist, among those whom a note waits for and some others.
-// A failed lookup costs only its warning.
+// addAbsent warns of the users and teams that do not exist on the forge. It checks those whose approval a note waits
+// for, and the extra names given. A failed lookup only omits its warning.
 func (r Reader) addAbsent(ctx context.Context, client *repository.Client, in *note.Input, others ...string) {
 	entries := lists.Union(note.Awaited(*in), others)
 	for _, entry := range entries[:min(len(entries), maxLookups)] {
@@ -27,8 +27,8 @@ func (r Reader) addAbsent(ctx context.Context, client *repository.Client, in *no
 	}
 }
 
-// addedNames returns the approvers and owners that a pull request adds. After the merge, only they could approve
-// the correction of their own names. It is empty in doubt.
+// addedNames returns the approvers and owners that a pull request adds, or none if it cannot tell. A typo in one must
+// be caught now: after the merge, the fix would need that nonexistent user's approval.
 func (r Reader) addedNames(ctx context.Context, client *repository.Client, head, tip string) []string {
 	added := r.namesAt(ctx, client, head)
 	if len(added) > 0 {

@@ -26,7 +26,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// OpenViews derives the state of a planned head. pending are the views of the places that it lacks a plan in.
+// OpenViews derives the state of a planned head. pending are the views of the environments in which it has no plan yet.
 // With an error, it returns the views that it could derive.
 func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change engine.Change, tip string, plans []hosting.Plan, pending ...pullview.View) (views []pullview.View, err error) {
 	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
@@ -115,7 +115,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy guards.P
 		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Project), At: plan.PlannedAt, Forge: repo.Instance,
 		RunURL: r.PlanURL(plan), LogURL: r.LogURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated,
-		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
+		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // if unknown, do not say that applyOnMerge is off
 		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: guards.PullSignFlags(policy)},
 	}
 	in.Ask.DeclaredIn = env.DeclaredIn
@@ -184,7 +184,8 @@ func (r Reader) AddAuthors(ctx context.Context, client *repository.Client, chang
 	return who, err
 }
 
-// unplannedPlaceViews returns successful statuses for the places that the head has no plan in, so that none stays pending.
+// unplannedPlaceViews returns successful statuses for the environments and projects in which the head has no plan, so
+// that none stays pending.
 func unplannedPlaceViews(places []place, plans []hosting.Plan, shown map[string]bool) (views []pullview.View) {
 	description := "nothing to plan: the change has no such project"
 	for _, p := range plans {
@@ -195,10 +196,10 @@ func unplannedPlaceViews(places []place, plans []hosting.Plan, shown map[string]
 	for _, at := range places {
 		switch {
 		case shown[at.Context(project.StagePlan)]:
-		// The pull request that adds the declaration is planned under the names of its environments.
+		// The base has only the default environment, but this pull request was planned for the ones that it declares.
 		case !at.WithEnv && slices.ContainsFunc(plans, func(p hosting.Plan) bool { return shown[project.Context(project.StagePlan, at.Project, p.Env, true)] }):
 			v := pullview.ProgressView(at, project.StagePlan, "", "see the status of each environment")
-			v.Statuses = nil // it is the combined one
+			v.Statuses = nil // this name is used by the combined status
 			views = append(views, v.WithApply(pullview.BeforeMerge))
 		default:
 			views = append(views, pullview.ProgressView(at, project.StagePlan, note.Success, description).WithApply(pullview.NothingToApply))
@@ -281,7 +282,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 	if len(plan.Shown.Sources) == 0 {
 		return false, nil
 	}
-	if q.Policy.Env.DeclaredAt == tip { // otherwise the base branch has no valid declaration
+	if q.Policy.Env.DeclaredAt == tip { // only if the base branch has a valid declaration
 		if moved, err := recording.RulesMoved(ctx, snap, q); err != nil || moved {
 			return moved, err
 		}
@@ -289,7 +290,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 	if applied, err := recording.AppliedSince(ctx, snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
 	}
-	if q.Policy.Env.DeclaredAt == plan.Head { // a first declaration may lack a root that was merged since
+	if q.Policy.Env.DeclaredAt == plan.Head { // it adds the declaration, which may miss newly merged roots
 		files, _ := q.Client.Clone.ChangedFiles(ctx, plan.BaseTip, tip) // it fails after a rewrite, which the next check covers
 		if slices.ContainsFunc(files, tfscan.IsCode) {
 			return true, nil

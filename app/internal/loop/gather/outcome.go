@@ -20,8 +20,8 @@ import (
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200
 
-// superseded reports whether later commits have undone all of a merge in one place. It is false if their files cannot be
-// compared.
+// superseded reports whether later commits have undone all of a merge in one environment and project. It is false if
+// their files cannot be compared.
 func (r Reader) superseded(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
 	m := past.Merge
 	if m.Commit == commit || past.AppliedBefore(commit) {
@@ -48,7 +48,7 @@ func (r Reader) removed(ctx context.Context, client *repository.Client, at place
 		return false
 	}
 	merged, err := r.revisionsOf(client, at, past.Merge.Changed).At(ctx, past.Merge.Commit)
-	return err == nil && len(merged.Sources) == len(past.Merge.Changed) // otherwise the merge itself removes one
+	return err == nil && len(merged.Sources) == len(past.Merge.Changed) // the merge itself must have declared them all
 }
 
 func (r Reader) revisionsOf(client *repository.Client, at place, members []string) *planning.Revisions {
@@ -59,7 +59,7 @@ func (r Reader) revisionsOf(client *repository.Client, at place, members []strin
 	return planning.NewRevisions(r.Stage, client, at.Env, at.Project, shown)
 }
 
-// changedInputs returns the files of a merge that a place's roots read.
+// changedInputs returns the files of a merge that the roots of an environment and project read.
 func (r Reader) changedInputs(ctx context.Context, client *repository.Client, at place, m record.Merge) (files []string, _ error) {
 	revisions := r.revisionsOf(client, at, m.Changed)
 	merged, err := revisions.At(ctx, m.Commit)

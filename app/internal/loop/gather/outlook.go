@@ -74,17 +74,18 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	return side.Doc, err
 }
 
-// HeldAt reads which roots of a place are frozen or stopped.
+// HeldAt reads which roots of an environment and project are frozen or stopped.
 func HeldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
 	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
 }
 
-// EverHeld reports whether a root of the place was ever frozen or stopped, so that a note may be outdated about it.
+// EverHeld reports whether a root of the environment and project was ever frozen or stopped, so that a note may be
+// outdated about it.
 func EverHeld(h note.Held) bool { return h.Holds.Version != 0 }
 
-// HoldsKey returns a value that changes when a root of an environment is frozen, stopped or released. It is "" while none is
-// held.
+// HoldsKey returns a value that changes when a root of an environment is frozen, stopped or released. It is "" while
+// none is frozen or stopped.
 func HoldsKey(snap *ledger.Snapshot, projectName, env string) (string, error) {
 	records, err := repository.ReadHolds(snap, project.LedgerPrefix(projectName), env)
 	h := records.Holds

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// maxPushes bounds the directly pushed commits whose state is derived in a place.
+// maxPushes bounds the directly pushed commits whose state is derived in one environment and project.
 const maxPushes = 10
 
 // Pushes derives the state of each unapplied commit that was pushed to a branch without a pull request.

@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// rewriteNotice says that a place's branch was rewritten and what follows from that, or returns "".
+// rewriteNotice says that an environment's branch was rewritten and what follows from that, or returns "".
 func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, branch string) (string, error) {
 	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 	if err != nil {

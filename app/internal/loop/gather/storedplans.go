@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PlansOf returns the valid plans of a head, and the places that lack one. Where one job plans all
+// PlansOf returns the valid plans of a head, and the environments and projects that lack one. Where one job plans all
 // environments, it returns no plans unless they are complete.
 func (r Reader) PlansOf(ctx context.Context, client *repository.Client, change engine.Change, tip string) (plans []hosting.Plan, unplanned []repository.StatusPlace, err error) {
 	plans, err = r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)

@@ -45,7 +45,7 @@ func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at pl
 	noChanges := m == nil || m.Status == string(report.Nothing)
 	neverPlanned := len(a.Report.Members) == 0 && !hosting.HasSucceeded(run)
 	if noChanges || neverPlanned || a.Report.Refusal == report.NotGreen {
-		facts, v := r.wholeRun(client.Repo, at, policy, run) // it concerns every merge alike
+		facts, v := r.wholeRun(client.Repo, at, policy, run) // nothing in the run is specific to this merge
 		return mergestatus.Account{Run: facts}, v, nil
 	}
 	past, pastErr := readPast(ctx, client, at, *m, a.Report.Head)
@@ -65,7 +65,7 @@ func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at pl
 	v := r.reportView(client.Repo, at, policy, run, s.Report, mergestatus.NoteStory(s))
 	v.AppliedAt = past.AppliedAt()
 	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
-	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
+	for _, g := range applying.ClosedGates(run.Apply) { // each root may have a gate, so collect all their needs
 		if g.Kind == applygates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
 			v.Note.Ask.Missing = slices.Concat(v.Note.Ask.Missing, g.Missing)
 		}
@@ -164,8 +164,8 @@ type inheritedPart struct {
 	Merges []report.Merge `json:"merges"`
 }
 
-// of returns the inherited changes that still hold for a plan. For a later plan of the same head, those are only the changes
-// that the pull request also makes itself.
+// of returns the stored origins of a plan's changes. For a newer plan of the same head, it keeps only the changes that
+// the pull request shares with other merges.
 func (known inheritedBy) of(plan hosting.Plan) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for _, p := range known.Parts {

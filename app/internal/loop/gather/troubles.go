@@ -45,8 +45,8 @@ func (m *merge) troubles(ctx context.Context) (all mergestatus.Troubles, err err
 	return all, err
 }
 
-// strandedPlan returns the pool without workers that a head's plan waits for in a place, or "". If the base branch has no
-// declaration, its one place stands for all environments.
+// strandedPlan returns the pool without workers that a head's plan waits for in an environment, or "". If the base
+// branch has no declaration, the default environment stands for all.
 func strandedPlan(jobs []hosting.Stranded, change engine.Change, at place) string {
 	for _, job := range jobs {
 		plansHead := job.Kind == project.StagePlan && job.Number == change.Number && job.Head == change.Head

@@ -36,7 +36,7 @@ func (r Reader) PlanHeld(ctx context.Context, client *repository.Client, change 
 	regular := pull
 	newcomer.FirstTimer = true
 	regular.FirstTimer = false
-	// The forge is asked only if its answer matters.
+	// Ask the forge whether the author is a first-time contributor only if that changes the result.
 	if ifNew, _ := newcomer.Trigger(base.Declaration); ifNew != reconcile.PlanAlways {
 		if otherwise, _ := regular.Trigger(base.Declaration); otherwise == reconcile.PlanAlways {
 			pull.FirstTimer, err = client.Forge.FirstTimer(ctx, change)
@@ -97,7 +97,7 @@ func (r Reader) UnplannedViews(ctx context.Context, client *repository.Client, c
 	return append(views, ofJobs...), errors.Join(err, jobsErr)
 }
 
-// PendingViews derives the state of the places that the server has yet to plan.
+// PendingViews derives the state of the environments and projects that the server has yet to plan.
 func (r Reader) PendingViews(ctx context.Context, client *repository.Client, change engine.Change, places []place, tip, why string) (views []pullview.View, err error) {
 	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
 	running, err := PlanningFact(change.Number).Load(ctx, r.Facts, client.Repo)

@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// UnreadHold returns the announced but unread comments and reviews that hold back the next apply of a place. wait reports
-// that one may still arrive.
+// UnreadHold returns the comments and reviews that block the next apply in an environment and project: a webhook has
+// named them, but the server has not read them. wait reports that one may still become readable.
 func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branch, env, projectName string) (held unread.List, wait bool, _ error) {
 	items, err := r.Unread(ctx, client.Repo)
 	if err != nil || !slices.ContainsFunc(items, func(i unread.Item) bool { return len(i.Stops) > 0 }) {
@@ -31,7 +31,7 @@ func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branc
 	return held, wait, err
 }
 
-// NextApply returns the pull requests whose merges or repairs a place would apply now.
+// NextApply returns the pull requests whose merges or repairs an environment and project would apply now.
 func (r Reader) NextApply(ctx context.Context, client *repository.Client, at place) (unread.Apply, error) {
 	next := unread.Apply{Branch: at.Env.Branch, Env: at.Env.Name}
 	repair, repairErr := repairing.Due(ctx, client, at.Project, at.Env.Name, r.Now())
@@ -52,8 +52,8 @@ func (r Reader) NextApply(ctx context.Context, client *repository.Client, at pla
 	return next, err
 }
 
-// HeldUnread says which unreadable comment or review holds back the next apply of a place. One that may still arrive is not
-// shown.
+// HeldUnread says which unreadable comment or review blocks the next apply in an environment and project. It omits one
+// that may still become readable.
 func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at place) (mergestatus.Wait, error) {
 	if !at.Env.ApplyOnMerge {
 		return mergestatus.Wait{}, nil
@@ -70,8 +70,8 @@ func (r Reader) waitFor(held unread.List) mergestatus.Wait {
 	return mergestatus.Wait{Reason: mergestatus.ReasonUnread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}
 }
 
-// RecordHolds returns the unread revocations and dismissals on merges that a place has yet to record. NextApply knows only
-// recorded merges.
+// RecordHolds returns the unread revocations and dismissals on merges that an environment has yet to record. NextApply
+// knows only recorded merges.
 func (r Reader) RecordHolds(ctx context.Context, client *repository.Client, at place) (held unread.List, _ error) {
 	items, err := r.Unread(ctx, client.Repo)
 	if err != nil {
@@ -89,7 +89,7 @@ func (r Reader) RecordHolds(ctx context.Context, client *repository.Client, at p
 	return held, nil
 }
 
-// approvalUnrecorded reports whether a pull request is merged into a place that is still to record its approvals.
+// approvalUnrecorded reports whether a pull request is merged but its approvals are not yet recorded in an environment.
 func approvalUnrecorded(ctx context.Context, client *repository.Client, at place, number int) (bool, error) {
 	change, err := client.Forge.Change(ctx, client.Repo, number)
 	if errors.Is(err, forges.ErrNotFound) {
@@ -133,12 +133,12 @@ func DescribeUnread(item unread.Item, quote func(string) string) string {
 	return "the " + strings.Join(slices.Compact(verbs), " and ") + " by " + quote(item.Author.Login) + " on " + where
 }
 
-// HeldBy describes a hold for a status.
+// HeldBy says, for a commit status, which unread comment or review blocks an apply.
 func HeldBy(item unread.Item) string {
 	return note.WithHint("held: cannot read "+DescribeUnread(item, func(login string) string { return login }), "comment `chant apply` to continue without it")
 }
 
-// UnreadDetails says in Markdown what an unreadable item holds, and how to end that.
+// UnreadDetails says in Markdown what an unreadable comment or review blocks, and how to unblock it.
 func UnreadDetails(item unread.Item) string {
 	return "A webhook announced " + DescribeUnread(item, note.Inline) + ", but chant cannot read it from the forge. " +
 		"The applies that it could stop are held until chant can. If it was deleted or no longer applies, comment `chant apply` to end the hold.\n"

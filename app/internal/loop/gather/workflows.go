@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// PipelineName names the generated workflow of a place.
+// PipelineName names the generated workflow of an environment and project.
 func PipelineName(at place) string {
 	if at.Project == "" {
 		return "chant-pr-" + at.Env.Name

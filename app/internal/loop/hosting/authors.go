@@ -37,7 +37,7 @@ func (c *AuthorCache) Of(ctx context.Context, client *repository.Client, change 
 		return known.authors, nil
 	}
 	authors, err := client.Authors(ctx, change, base)
-	if err != nil || applygates.HasUnknown(authors) { // no event tells that an address was linked
+	if err != nil || applygates.HasUnknown(authors) { // do not cache: no webhook says when an address is linked
 		return authors, err
 	}
 	c.mu.Lock()

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Job describes a host that serves one place and has no database: a CI job or a poller.
+// Job describes a host that serves one environment of one project and has no database: a CI job or a poller.
 type Job struct {
 	Branch, Env, Project string
 	// Gate and RequireReview are the flags --gate and --require-review, which add to the declaration.
@@ -33,7 +33,7 @@ type Job struct {
 	Applying *applying.Target // of the running apply
 }
 
-// Owns reports whether the host acts on a place. A server, whose Job is nil, acts on all.
+// Owns reports whether the host acts on an environment and project. A server, whose Job is nil, acts on all.
 func (j *Job) Owns(env, projectName string) bool {
 	return j == nil || j.Env == env && j.Project == projectName
 }
@@ -45,8 +45,8 @@ func (j *Job) Logf(format string, args ...any) {
 	}
 }
 
-// adjust applies the job's flags to its own place, and puts that first. The workspace project need not be declared yet,
-// because a pull request may be adding it.
+// adjust applies the job's flags to its own environment and project, and puts that first in places. The workspace
+// project need not be declared yet, because a pull request may be adding it.
 func (j *Job) adjust(places []place) ([]place, error) {
 	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == j.Env })
 	if i < 0 {
@@ -59,7 +59,7 @@ func (j *Job) adjust(places []place) ([]place, error) {
 	return append([]place{own}, slices.DeleteFunc(places, func(at place) bool { return j.Owns(at.Env.Name, at.Project) })...), nil
 }
 
-// JobPlace returns the declaration, and the place of the host's job.
+// JobPlace returns the declaration, and the environment and project of the host's job.
 func (h *Host) JobPlace(ctx context.Context, client *repository.Client) (repository.Bound, repository.StatusPlace, error) {
 	b, places, err := h.PlacesOf(ctx, client, h.Job.Branch)
 	if len(places) == 0 {

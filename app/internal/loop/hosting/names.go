@@ -5,13 +5,14 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// HasCombinedNote reports whether a place is shown in the one note of its pull request. CI jobs write a note each.
+// HasCombinedNote reports whether an environment is shown in its pull request's combined note. CI jobs write a note
+// each.
 func (h *Host) HasCombinedNote(at place) bool { return at.Env.Combined.Note && !h.ByJob(at) }
 
-// HasCombinedStatus reports whether a place shares its statuses with all others.
+// HasCombinedStatus reports whether an environment and project shares its statuses with all others.
 func (h *Host) HasCombinedStatus(at place) bool { return at.Env.Combined.Statuses && !h.ByJob(at) }
 
-// NoteMarker returns the first line of the note that shows a place.
+// NoteMarker returns the first line of the note that shows an environment and project.
 func (h *Host) NoteMarker(at place) string {
 	if h.HasCombinedNote(at) {
 		return note.PullMarker
@@ -19,7 +20,7 @@ func (h *Host) NoteMarker(at place) string {
 	return project.NoteMarker(at.Env.Name, at.Project)
 }
 
-// StatusName returns the name of the status that shows a stage of a place.
+// StatusName returns the name of the status that shows a stage of an environment and project.
 func (h *Host) StatusName(at place, stage string) string {
 	if h.HasCombinedStatus(at) {
 		return place{}.Context(stage)

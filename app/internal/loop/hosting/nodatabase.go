@@ -11,11 +11,11 @@ import (
 	"github.com/chant-bot/chant/engine/unread"
 )
 
-// errNoQueue is a bug: the loop starts jobs only for places that a server applies.
+// errNoQueue is a bug: the loop starts jobs only for environments that a server applies.
 var errNoQueue = errors.New("this host has no job queue")
 
-// NoQueue is the Queue of a host that runs no jobs. Nothing is ever queued, and starting a job fails.
-// Raising does nothing, because a CI job or a poller reconciles before it exits.
+// NoQueue is the Queue of a host that runs no jobs. Nothing is ever queued, and starting a job fails. Asking for a
+// reconciliation does nothing, because a CI job or a poller reconciles before it exits.
 type NoQueue struct{}
 
 // QueuePlan implements Queue.

@@ -35,7 +35,7 @@ func (h *Host) Awaited(ctx context.Context, repo engine.Repo, a *applying.Apply)
 	return all, nil
 }
 
-// MayJoin reports whether an apply in a place may start beside the running ones.
+// MayJoin reports whether an apply in an environment and project may start beside the running ones.
 func MayJoin(at place, running []Run) bool {
 	return applying.CanOverlap(at.Env) && !slices.ContainsFunc(running, func(run Run) bool { return !applying.Admits(run.Apply) })
 }
@@ -55,7 +55,8 @@ func DueBehind(commit string, at place, running []Run) mergestatus.Due {
 	return due
 }
 
-// RunOf returns the ID of the running apply that includes a merge. It is 0 unless several applies are running in the place.
+// RunOf returns the ID of the running apply that includes a merge. It is 0 unless several applies are running in the
+// environment and project.
 func (h *Host) RunOf(ctx context.Context, repo engine.Repo, at place, merge string) (id int64, _ error) {
 	running, err := h.Store.Running(ctx, repo, at.Env.Name, at.Project)
 	if err != nil || len(running) < 2 {

@@ -9,7 +9,7 @@ type Overtaken struct {
 	Timestamp string `json:"timestamp"`
 }
 
-// OvertakenFact stores a place's Overtaken.
+// OvertakenFact stores the Overtaken of an environment and project.
 func OvertakenFact(env, projectName string) Fact[Overtaken] {
 	return NewFact[Overtaken]("overtaken", env, projectName)
 }

@@ -31,7 +31,7 @@ type Stranded struct {
 // IsIn reports whether the job is for an environment.
 func (s Stranded) IsIn(env string) bool { return s.Env == "" || s.Env == env }
 
-// QueuePlans queues the first plan of a head, in the places that lack it.
+// QueuePlans queues the first plan of a head, in the environments that lack it.
 func (h *Host) QueuePlans(ctx context.Context, repo engine.Repo, change engine.Change, unplanned []place) (err error) {
 	if !h.Queue.ByEnv() {
 		return h.Queue.QueuePlan(ctx, repo, change.Number, change.Head, change.BaseBranch)
@@ -42,7 +42,7 @@ func (h *Host) QueuePlans(ctx context.Context, repo engine.Repo, change engine.C
 	return err
 }
 
-// EnvsOf returns the names of some places' environments. The places must be grouped by environment.
+// EnvsOf returns the names of the environments in places, which must be grouped by environment.
 func EnvsOf(places []place) (envs []string) {
 	for _, at := range places {
 		envs = append(envs, at.Env.Name)

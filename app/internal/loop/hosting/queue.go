@@ -55,14 +55,15 @@ type Scheduler interface {
 	QueueApply(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string) error
 	// QueueBeside is QueueApply for an apply that does not wait for the running ones. newest is the ID of the newest run.
 	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, projectName, commit string, newest int64) error
-	// IsApplying reports whether an apply job of a place is running. Such a job wakes its branch when it ends.
+	// IsApplying reports whether an apply job of an environment and project is running. Such a job wakes its branch
+	// when it ends.
 	IsApplying(ctx context.Context, repo engine.Repo, env, projectName string) (bool, error)
 }
 
 // Requests queues the jobs that a user asks for, even if they have run before.
 type Requests interface {
 	RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error
-	// RequestApply resumes every stopped root of a place.
+	// RequestApply resumes every stopped root of an environment and project.
 	RequestApply(ctx context.Context, repo engine.Repo, branch, env, projectName string) error
 	// RequestRoots is RequestApply that resumes only some roots, which may be none.
 	RequestRoots(ctx context.Context, repo engine.Repo, branch, env, projectName string, roots []string) error
@@ -73,9 +74,9 @@ type Requests interface {
 
 // Raiser queues reconciliations. To raise a subject is to say that a fact about it may have changed.
 type Raiser interface {
-	// Raise has a subject reconciled, also if that is already in progress.
+	// Raise queues the reconciliation of a pull request, branch or commit, even if one is already running.
 	Raise(ctx context.Context, repo engine.Repo, s Subject) error
-	// RaisePulls raises the unfinished pull requests for which wanted is true.
+	// RaisePulls queues the reconciliation of each unfinished pull request for which wanted is true.
 	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
 	// Revisit makes the next sweep reconcile everything that is open in a repository, even if it has not changed.
 	Revisit(repo engine.Repo)

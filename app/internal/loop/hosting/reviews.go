@@ -54,7 +54,7 @@ func UnreadFact() Fact[unread.List] { return NewFact[unread.List]("unread") }
 
 // UnreadEditor changes the list of comments and reviews that webhooks have announced and the server has not read.
 type UnreadEditor interface {
-	// EditUnread replaces the list atomically, and reconciles what its holds concern.
+	// EditUnread replaces the list atomically, and reconciles the pull requests and branches that it blocks.
 	EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error
 }
 

@@ -127,7 +127,7 @@ func CallsOf(a *applying.Apply) mergestatus.Calls {
 
 // RetryAdvice says how to run an apply again.
 func (h *Host) RetryAdvice(at place) string {
-	if h.Job != nil && !h.Job.Polled && !at.Env.InCI() { // the pipeline may have no comment job
+	if h.Job != nil && !h.Job.Polled && !at.Env.InCI() { // the pipeline may not react to comments
 		return "run its job again, or `chant ci run apply` at this commit"
 	}
 	return RetryHint

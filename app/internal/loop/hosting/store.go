@@ -26,7 +26,7 @@ func KnownChanges(p Plan) *changeset.Document {
 	}
 }
 
-// PlanAt finds the plan of a place.
+// PlanAt finds the plan of an environment and project.
 func PlanAt(plans []Plan, at place) (Plan, bool) {
 	i := slices.IndexFunc(plans, func(p Plan) bool { return p.Env == at.Env.Name && p.Project == at.Project })
 	if i < 0 {
@@ -63,15 +63,15 @@ func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy 
 type Store interface {
 	PlanStore
 	RunStore
-	// Generation counts how often a subject was raised.
+	// Generation counts how often the reconciliation of a subject was requested.
 	Generation(ctx context.Context, repo engine.Repo, s Subject) (int64, error)
 }
 
 // PlanStore reads the plans of pull requests.
 type PlanStore interface {
-	// Planned lists the newest plan of each place for a head.
+	// Planned lists the newest plan of each environment and project for a head.
 	Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]Plan, error)
-	// PlannedBefore lists the plan that each place had at a time, whatever its head.
+	// PlannedBefore lists the plan that each environment and project had at a time, whatever its head.
 	PlannedBefore(ctx context.Context, repo engine.Repo, number int, baseBranch string, t time.Time) ([]Plan, error)
 	// Earlier lists the plans that the current one replaced, newest first.
 	Earlier(ctx context.Context, repo engine.Repo, number int, env, projectName string, current digest.Digest) ([]Plan, error)
@@ -79,7 +79,7 @@ type PlanStore interface {
 	PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error)
 }
 
-// RunStore reads the applies of a place.
+// RunStore reads the applies of an environment and project.
 type RunStore interface {
 	NewestRun(ctx context.Context, repo engine.Repo, env, projectName string) (Run, bool, error)
 	// RunCarrying returns the newest apply that includes a merge commit.

@@ -25,8 +25,8 @@ import (
 // stored, so that a server lists the comments only when it has an alert to post or resolve.
 type knownAlerts struct {
 	Set alerts.Set `json:"set"`
-	// Complete reports that the comments were listed after the pull request finished. That finds the
-	// alerts of earlier releases and of other hosts.
+	// Complete reports that the comments were listed once more after the pull request finished. That finds the alerts
+	// that older versions or other hosts posted.
 	Complete bool `json:"complete,omitempty"`
 }
 
@@ -128,7 +128,8 @@ func alertFacts(forge engine.Instance, change engine.Change, views []pullview.Vi
 	return pull
 }
 
-// AlertPlace returns the facts that decide which alerts of a merged pull request have ended in a view's place.
+// AlertPlace returns the facts that decide which alerts of a merged pull request have ended in a view's environment and
+// project.
 func AlertPlace(v pullview.View, number int) alerts.Place {
 	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Project), Lease: project.LeaseKey(v.At.Env.Name, v.At.Project)}
 	switch {
@@ -142,7 +143,7 @@ func AlertPlace(v pullview.View, number int) alerts.Place {
 		reasons := hosting.CallsOf(v.Ended)
 		for _, m := range v.Note.Report.Members {
 			_, stopped := reasons[m.Member]
-			_, inherited := v.Note.Story.Inherited[report.Part{Root: m.Member}] // such as the removal of its old name
+			_, inherited := v.Note.Story.Inherited[report.Part{Root: m.Member}] // another merge's change to the root
 			if !stopped && !inherited && m.Status == report.MemberApplied {
 				at.Applied = append(at.Applied, m.Member)
 			}

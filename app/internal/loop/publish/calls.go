@@ -112,7 +112,7 @@ func approverMentions(forge engine.Instance, views []pullview.View) (mentions []
 	return mentions
 }
 
-// awaitsPlan reports whether the plan of a view's place is queued or running.
+// awaitsPlan reports whether the plan of a view's environment is queued or running.
 func awaitsPlan(v pullview.View) bool {
 	unplanned := v.Note.Progress != "" && v.Plan.ID == 0
 	pending := len(v.Statuses) > 0 && v.Statuses[0].State == note.Pending

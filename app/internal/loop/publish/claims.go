@@ -28,8 +28,8 @@ type Claim struct {
 	Merged      bool   `json:"merged,omitempty"`
 	// Declined reports that chant does not plan the pull request.
 	Declined bool `json:"declined,omitempty"`
-	// Released marks a pending plan status whose pull request was closed or has a new head. Any new claim replaces it. It is
-	// kept so that the status still ends if that pull request is reopened and merged before its next plan.
+	// Released marks a pending plan status whose pull request was closed or has a new head. Any new claim replaces it.
+	// It is kept so that the status is still ended if the pull request is reopened and merged without a new plan.
 	Released bool `json:"released,omitempty"`
 }
 
@@ -90,7 +90,7 @@ func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, ed
 // ClaimStatuses sets some statuses of a pull request's head, by name, unless another pull request has a worse one.
 func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, change engine.Change, names []string, own map[string]Claim) error {
 	all, err := w.editClaims(ctx, client.Repo, change.Head, func(all claims) (changed bool) {
-		for _, name := range slices.Sorted(maps.Keys(all)) { // a claim from before the merge would never be updated
+		for _, name := range slices.Sorted(maps.Keys(all)) { // after the merge, drop the claims from before it
 			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
 				delete(all[name], change.Number)
 				if c.State == note.Pending && len(all[name]) == 0 && pullview.StageOf(name) == project.StagePlan {

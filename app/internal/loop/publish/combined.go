@@ -60,8 +60,8 @@ func (w Writer) CombineAfter(ctx context.Context, client *repository.Client, cha
 	return w.combine(ctx, client, change, places, nil, false)
 }
 
-// combine posts the worst plan status among one workspace project's places, and reads those that it does not know from the
-// forge. Other jobs write at the same time, so it then checks its own write.
+// combine posts the worst plan status among the environments of one workspace project. It reads those that it does not
+// know from the forge. Other jobs write at the same time, so it then checks its own write.
 func (w Writer) combine(ctx context.Context, client *repository.Client, change engine.Change, places []place, known map[string]pullview.Status, declined bool) (err error) {
 	sha := change.Head
 	shared := false
@@ -97,8 +97,8 @@ func (w Writer) combine(ctx context.Context, client *repository.Client, change e
 	return nil
 }
 
-// worstStatus is the first failure, or else the first wait. A wait for an approval comes last, because an
-// approval does not count where the plan is still to come.
+// worstStatus returns the first failure, or else the first pending status. One that asks for an approval comes last,
+// because an approval would not count in the environments that are not planned yet.
 func worstStatus(places []place, of func(place) pullview.Status) pullview.Status {
 	var waits, approvals []pullview.Status
 	for _, at := range places {
@@ -107,7 +107,7 @@ func worstStatus(places []place, of func(place) pullview.Status) pullview.Status
 			s.State = note.Pending
 			s.Description = "not planned yet"
 		}
-		asks := strings.Contains(s.Description, "approv") // another job's status has only this text
+		asks := strings.Contains(s.Description, "approv") // only the text of another job's status is known
 		s.Description = note.Description("in " + at.Env.Name + ", " + s.Description)
 		switch {
 		case s.State == note.Success:

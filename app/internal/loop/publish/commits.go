@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// parts has the apply result of each place, for a commit that shows them in one status.
+// parts has the apply result of each environment and project, for a commit that shows them in one status.
 type parts map[string]mergestatus.Status
 
 func partsFact(sha string) hosting.Fact[parts] {
@@ -31,7 +31,7 @@ func (w Writer) SetStatus(ctx context.Context, client *repository.Client, sha st
 	return w.setStatuses(ctx, client, sha, []place{at}, s, url)
 }
 
-// SetStatuses sets one status of a commit in several places.
+// SetStatuses sets one status of a commit in several environments and projects.
 func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status) error {
 	for _, at := range places {
 		if s.Stage == project.StagePlan && at.WithEnv && !w.HasCombinedStatus(at) {
@@ -41,8 +41,8 @@ func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha 
 	return w.setStatuses(ctx, client, sha, places, s, "")
 }
 
-// setStatuses sets a commit's status in some places. A status cannot be deleted, so it also updates those from before
-// statuses were combined or separated.
+// setStatuses sets a commit's status in some environments and projects. A status cannot be deleted, so it also updates
+// those from before statuses were combined or separated.
 func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status, url string) error {
 	status := mergestatus.Status{Outcome: s.State, Summary: s.Description, URL: url}
 	combinedName := place{}.Context(s.Stage)
@@ -80,8 +80,8 @@ func (w Writer) post(ctx context.Context, client *repository.Client, sha, name s
 	return w.Poster.Status(ctx, client, sha, forges.Status{Context: name, State: forges.StatusState(s.Outcome), Description: s.Summary, TargetURL: s.URL})
 }
 
-// combineParts stores the apply result of some places, and returns the combined status of the commit. A place without a
-// result keeps that pending, so it is tracked until a later apply includes the commit.
+// combineParts stores the apply result of some environments and projects, and returns the commit's combined status. One
+// that has no result keeps that status pending, so the commit is tracked there until an apply includes it.
 func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha string, changed []place, s mergestatus.Status) (mergestatus.Status, error) {
 	_, places, err := w.PlacesOf(ctx, client, changed[0].Env.Branch)
 	if err != nil {
@@ -125,7 +125,7 @@ func (w Writer) editParts(ctx context.Context, client *repository.Client, sha st
 	return all, partsFact(sha).Save(ctx, w.Facts, client.Repo, all)
 }
 
-// Track has each later run of a place update a commit's status, until that has succeeded.
+// Track makes each later run in an environment and project update a commit's status, until that has succeeded.
 func (w Writer) Track(ctx context.Context, client *repository.Client, at place, sha string) error {
 	tracked, err := pullview.PendingFact(at).Load(ctx, w.Facts, client.Repo)
 	if err != nil || slices.Contains(tracked, sha) {
@@ -134,8 +134,9 @@ func (w Writer) Track(ctx context.Context, client *repository.Client, at place, 
 	return pullview.PendingFact(at).Save(ctx, w.Facts, client.Repo, lists.Union(tracked, []string{sha}))
 }
 
-// ApplyState returns the state that the forge shows for a place's apply of a commit, or "". If a combined status has not
-// succeeded and the place's part is not stored, that counts as pending.
+// ApplyState returns the state that the forge shows for the apply of a commit in an environment and project, or "". If
+// that is a combined status which has not succeeded, it uses the environment's stored result. A missing result counts
+// as pending.
 func (w Writer) ApplyState(ctx context.Context, client *repository.Client, commit string, at place) (string, error) {
 	s, err := client.Forge.Status(ctx, client.Repo, commit, note.Context(w.StatusName(at, project.StageApply)))
 	switch {

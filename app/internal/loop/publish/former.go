@@ -16,7 +16,7 @@ import (
 // ShowFormerNames updates the apply statuses that a merged pull request has from before its branch's environments
 // changed. A status cannot be deleted, so each shows the worst of the present ones.
 func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
-	if pullview.FormOf(views, before).Statuses && w.Job == nil { // they are set with the combined one
+	if pullview.FormOf(views, before).Statuses && w.Job == nil { // setting the combined status updates these too
 		return nil
 	}
 	hadCombined, combinedErr := hosting.StatusPosted(ctx, w.Poster, client.Repo, change.Head, place{}.Context(project.StageApply))
@@ -65,7 +65,7 @@ func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Cha
 		return false
 	}
 	d, err := client.Declaration(ctx, change.ForkPoint)
-	if errors.Is(err, project.ErrNoDeclaration) { // the one that added it started under the default environment
+	if errors.Is(err, project.ErrNoDeclaration) { // the pull request that added the declaration began with the default name
 		added, _ := repository.Declared(ctx, client.Clone, change.Head)
 		return added
 	}

@@ -25,7 +25,7 @@ type History struct {
 	Digests map[string]string `json:"digests"`
 	// Several has, by head, the digests behind severalDigests. Earlier releases did not store them.
 	Several map[string][]string `json:"several,omitempty"`
-	// Showing identifies the plan in the note, "" until Early has been read for it.
+	// Showing identifies the plan in the note. It is "" until the reviews that predate that plan are stored in Early.
 	Showing string `json:"showing"`
 	// Named are the unapproved merges that the note lists. If it lists another, earlier reviews no longer count.
 	Named []string `json:"named,omitempty"`
@@ -46,8 +46,8 @@ func HistoryFact(number int, v pullview.View) hosting.Fact[History] {
 	return hosting.PullFact[History]("history", number, v.Note.Marker)
 }
 
-// unplannedIn names the other places of an open pull request that have no plan to approve. It leaves out
-// those of CI jobs, because their views do not tell.
+// unplannedIn names the other environments of an open pull request that have no plan to approve. It leaves out those of
+// CI jobs, because their views do not tell.
 func unplannedIn(views []pullview.View, except place) (names []string) {
 	for _, v := range views {
 		if v.Done || v.Former || v.At.Env.InCI() || v.IsAt(except.Env.Name, except.Project) {
@@ -143,13 +143,14 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 	return ""
 }
 
-// beforeNote adds a plan to the history before the note shows it, so that a crash cannot leave a shown plan out. The history
-// ends with the merge. neverShown is called only for a place without a history.
+// beforeNote adds a plan to the history before the note shows it, so that a crash cannot leave a shown plan out. The
+// history ends with the merge. neverShown is called only if the note has no stored history.
 func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, neverShown func() (bool, error)) (History, error) {
 	number := change.Number
 	h, err := HistoryFact(number, v).Load(ctx, w.Facts, client.Repo)
 	first := h.Digests == nil
-	// Once a combined note exists, nothing else would tell whether it has shown a place that is planned later.
+	// Keep a history for a combined note too. Otherwise nothing would tell whether it has shown an environment that is
+	// planned later.
 	byReview := v.Policy.Env.ReviewApproves() || w.HasCombinedNote(v.At) && v.At.Env.ReviewApproves()
 	if err != nil || change.State == engine.Merged || first && !byReview {
 		return h, err
@@ -160,7 +161,7 @@ func (w Writer) beforeNote(ctx context.Context, client *repository.Client, chang
 		if err != nil {
 			return h, err
 		}
-		if !noNote { // the database was lost, or the setting is new
+		if !noNote { // a note has no history: the database was lost, or the setting is new
 			h.Digests[change.Head] = unknownDigests
 		}
 	}
@@ -216,7 +217,7 @@ func (w Writer) NoteShows(ctx context.Context, client *repository.Client, number
 	return shows(body, v), err
 }
 
-// postedNote returns the text of a place's note on the forge, or "" if there is none.
+// postedNote returns the text of an environment's note on the forge, or "" if there is none.
 func (w Writer) postedNote(ctx context.Context, client *repository.Client, number int, at place) (string, error) {
 	current, err := client.Forge.FindNote(ctx, client.Repo, number, w.NoteMarker(at))
 	if errors.Is(err, forges.ErrNotFound) {

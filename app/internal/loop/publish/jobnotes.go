@@ -16,7 +16,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// PublishNote writes the note of a CI job, and marks those that other accounts wrote for the same place as outdated.
+// PublishNote writes the note of a CI job, and marks those that other accounts wrote for the same environment and
+// project as outdated.
 func (w Writer) PublishNote(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	if pullview.Untouched(in) {
 		absent, absentErr := hosting.NoteAbsent(ctx, w.Poster, client, number, in.Marker)
@@ -35,7 +36,8 @@ func ReplaceNote(ctx context.Context, client *repository.Client, number int, pos
 	return err
 }
 
-// retireOthers marks the notes of other accounts as outdated, because no comment can approve while a place has two notes.
+// retireOthers marks the notes of other accounts as outdated, because no comment can approve while an environment has
+// two notes.
 func (w Writer) retireOthers(ctx context.Context, client *repository.Client, number int, marker, why string) error {
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
 	if err == nil {

@@ -70,8 +70,8 @@ func (s QueueStatuses) Landed() bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Values(s)), func(given []forges.Status) bool { return len(given) < 2 })
 }
 
-// ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
-// belongs to no place of the branch gets the worst of them.
+// ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that belongs to no
+// environment of the branch gets the worst of them.
 func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
 	known, err := QueueStatusesFact(change.MergeCommit).Load(ctx, w.Facts, client.Repo)
 	if err != nil || len(known) == 0 || len(views) == 0 {

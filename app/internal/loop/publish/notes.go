@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Show publishes the views; a failure in one does not stop the others. incomplete is the
-// error that deriving them ended with: places without a view then stay as they are.
+// Show publishes the views; a failure in one does not stop the others. incomplete is the error that deriving them ended
+// with: environments without a view then stay as they are.
 func (w Writer) Show(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, incomplete error) error {
 	before, err := pullview.StatesFact(change.Number).Load(ctx, w.Facts, client.Repo)
 	if err != nil {
@@ -54,8 +54,8 @@ func (w Writer) Publish(ctx context.Context, client *repository.Client, change e
 	return errors.Join(append(errs, p.savePage(ctx, published), w.saveStates(ctx, client.Repo, change, published, before, form))...)
 }
 
-// isRepeated reports whether an earlier view is of the same place. A place can have statuses under two names, but it has one
-// note and one stored state.
+// isRepeated reports whether an earlier view is of the same environment and project. That can have statuses under two
+// names, but has one note and one stored state.
 func isRepeated(views []pullview.View, i int) bool {
 	return slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(views[i].At.Env.Name, views[i].At.Project) })
 }
@@ -71,7 +71,7 @@ func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err 
 		return nil, err
 	}
 	for i, v := range p.views {
-		// A result that the note lacks must not be stored as final, or it would never be shown.
+		// If the note could not be written in full, do not store a result as final. It would never be shown.
 		if !v.Finalized && !isRepeated(p.views, i) && (p.isWhole() || !v.Done) {
 			published = append(published, v)
 		}
@@ -79,7 +79,7 @@ func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err 
 	return published, nil
 }
 
-// showSeparateNotes is showOneNote for a note in each place.
+// showSeparateNotes is showOneNote for a separate note in each environment and project.
 func (p *pull) showSeparateNotes(ctx context.Context) (published []pullview.View, err error) {
 	for i, v := range p.views {
 		if v.Finalized {
@@ -104,7 +104,7 @@ const (
 	movedToServer = "This environment has moved to the server."
 )
 
-// showView writes the note and the statuses of one place, and sets whether a review counts there.
+// showView writes the note and the statuses of one environment and project, and sets whether a review counts there.
 func (w Writer) showView(ctx context.Context, client *repository.Client, change engine.Change, shown *pullview.View, before []pullview.PullState) error {
 	v := *shown
 	if w.ByJob(v.At) {
@@ -130,7 +130,7 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 	if pullview.Untouched(v.Note) {
 		written, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
 		absent := !written
-		if err == nil && absent && last.PlanID != v.Plan.ID && !client.Bare[v.Note.Marker] { // the database may be newer than the note
+		if err == nil && absent && last.PlanID != v.Plan.ID && !client.Bare[v.Note.Marker] { // a new database lacks older notes
 			absent, err = hosting.NoteAbsent(ctx, w.Poster, client, change.Number, v.Note.Marker)
 		}
 		if err != nil || absent {
@@ -185,7 +185,7 @@ func rejectionWarning(rejected []string) []string {
 	return []string{"The forge rejected the status " + strings.Join(rejected, " and ") + " on this commit; only this note is up to date."}
 }
 
-// hadNoNote reports whether no note of either form can have shown a plan for a place.
+// hadNoNote reports whether no note of either form can have shown a plan for an environment and project.
 func (w Writer) hadNoNote(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
 	if combined, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, number, note.PullMarker); err != nil || combined {
 		return false, err

@@ -23,11 +23,12 @@ type pull struct {
 	change engine.Change
 	views  []pullview.View
 	before []pullview.PullState
-	// complete reports that every place has a view.
+	// complete reports that every environment and project has a view.
 	complete bool
 }
 
-// isWhole reports whether every place has a view or a stored result. A combined note that lacked one could hide a destroy.
+// isWhole reports whether every environment and project has a view or a stored result. A combined note that lacked one
+// could hide a destroy.
 func (p *pull) isWhole() bool {
 	lacks := func(at place) bool {
 		return !slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.IsAt(at.Env.Name, at.Project) })
@@ -106,11 +107,11 @@ func (p *pull) wantsNote(ctx context.Context) (bool, error) {
 	if !newPlan || p.client.Bare[note.PullMarker] {
 		return false, nil
 	}
-	absent, err := hosting.NoteAbsent(ctx, p.Poster, p.client, p.change.Number, note.PullMarker) // the database may be newer than the note
+	absent, err := hosting.NoteAbsent(ctx, p.Poster, p.client, p.change.Number, note.PullMarker) // a new database lacks older notes
 	return !absent, err
 }
 
-// prepareNote stores what the note is about to show of each place, and completes their views.
+// prepareNote stores what the note is about to show of each environment and project, and completes their views.
 func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error) {
 	number := p.change.Number
 	posted := sync.OnceValues(func() (forges.Note, error) {
@@ -128,7 +129,7 @@ func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error)
 		if !v.KeepNote {
 			continue
 		}
-		old, err := posted() // the merge's record has yet to read which plan was shown
+		old, err := posted() // keep the shown plan until the merge is recorded
 		if err != nil && !errors.Is(err, forges.ErrNotFound) {
 			return nil, err
 		}
@@ -137,7 +138,7 @@ func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error)
 	return histories, nil
 }
 
-// wasNeverShown reports whether no note can have shown a plan for a place that has no history.
+// wasNeverShown reports whether no note can have shown a plan for an environment that has no stored History.
 func (p *pull) wasNeverShown(ctx context.Context, v pullview.View, absent func() (bool, error)) (bool, error) {
 	separate, separateErr := hosting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, v.Note.Marker)
 	written, err := hosting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, note.PullMarker)
@@ -167,8 +168,8 @@ func (p *pull) writeNote(ctx context.Context, named *[]string) (rejected []strin
 	return rejected, hosting.PullNote(ctx, p.Poster, p.client, p.change.Number, shown)
 }
 
-// retireSeparate marks the separate note of each place as outdated, now that there is a combined one. A note with a final
-// result is still true, and stays.
+// retireSeparate marks the separate note of each environment as outdated, now that there is a combined one. A note with
+// a final result is still true, and stays.
 func (p *pull) retireSeparate(ctx context.Context) (err error) {
 	const why = "This pull request now has one note for all environments."
 	for _, i := range p.inNote() {
@@ -185,7 +186,7 @@ func (p *pull) retireSeparate(ctx context.Context) (err error) {
 	return err
 }
 
-// retireCombined marks the combined note as outdated, once each place has its own again.
+// retireCombined marks the combined note as outdated, once each environment has its own again.
 func (p *pull) retireCombined(ctx context.Context) error {
 	if p.Job != nil || !p.complete || len(p.inNote()) == 0 || slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.KeepNote }) {
 		return nil
@@ -206,7 +207,8 @@ func (p *pull) mentionAll(ctx context.Context) (err error) {
 	return err
 }
 
-// showStatuses sets the statuses of the head: one for the plan and one for the apply, either combined or for each place.
+// showStatuses sets the statuses of the head: one for the plan and one for the apply, either combined or for each
+// environment and project.
 func (p *pull) showStatuses(ctx context.Context) (err error) {
 	if !p.hasCombinedStatus() {
 		for _, v := range p.views {
@@ -242,7 +244,7 @@ func (p *pull) hasCombinedStatus() bool {
 	return len(p.views) > 0 && p.HasCombinedStatus(p.views[0].At)
 }
 
-// combinedClaim returns the combined status of a stage. It cannot succeed while a place has no view.
+// combinedClaim returns the combined status of a stage. It cannot succeed while an environment has no view.
 func (p *pull) combinedClaim(stage string) (Claim, bool) {
 	shown := p.note()
 	s, ok := pullview.CombinedStatus(stage, p.views, p.before, shown)
@@ -250,7 +252,7 @@ func (p *pull) combinedClaim(stage string) (Claim, bool) {
 	return Claim{State: s.State, Description: s.Description, URL: shown.PageURL, Declined: declined}, ok && (p.complete || s.State != note.Success)
 }
 
-// claimNamed returns the status of the place that uses a name, or the combined status if none does.
+// claimNamed returns the status of the environment and project that uses a name, or the combined status if none does.
 func (p *pull) claimNamed(name, stage string, combined Claim) Claim {
 	if name == (place{}).Context(stage) {
 		return combined

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// SaveStandings stores the state of a merged pull request in each place, and reports whether it was waiting before.
+// SaveStandings stores the state of a merged pull request in each environment and project, and reports whether it was
+// waiting before.
 func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engine.Change, fingerprint string, views []pullview.View) (waited bool, _ error) {
 	before, err := pullview.StandingsFact(change.Number).Load(ctx, w.Facts, repo)
 	if err != nil {
@@ -41,7 +42,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 			state.Planning = v.Plan.ID == 0 && v.Note.LogURL != ""
 			state.Gate = pullview.AskedGate(v.Note)
 		}
-		states = append(states, state.Completed()) // as it will be read, for the comparison below
+		states = append(states, state.Completed()) // Completed, to compare equal with stored states
 	}
 	for _, old := range before {
 		if _, found := pullview.StateAt(states, old.Env, old.Project); !found {

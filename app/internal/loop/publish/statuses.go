@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// ShowMerged replaces the successful apply status from before the merge, in the places that have no view.
+// ShowMerged replaces the successful apply status from before the merge, in the environments that have no view.
 func (w Writer) ShowMerged(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) (err error) {
 	s := pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "merged; its state could not be read yet, retrying"}
 	for _, state := range before {

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
-// views are complete, other places keep their waits.
+// SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the views
+// are complete, the stored reasons of other environments stay.
 func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) error {
 	before, err := pullview.UnappliedFact(change.Number).Load(ctx, w.Facts, client.Repo)
 	if err != nil {

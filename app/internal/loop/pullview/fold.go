@@ -10,10 +10,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// NameOf returns a place's name as statuses and pages show it.
+// NameOf returns the name of an environment and project, as statuses and pages show it.
 func NameOf(env, projectName string) string { return path.Join(env, projectName) }
 
-// CombinedStatus returns a pull request's one status of a stage. ok is false while a place lacks its own.
+// CombinedStatus returns the one status that sums up a stage of a pull request. ok is false while an environment has
+// none.
 func CombinedStatus(stage string, views []View, before []PullState, pull note.Pull) (_ Status, ok bool) {
 	var parts []mergestatus.Part
 	add := func(env, projectName string, s Status) {
@@ -45,7 +46,7 @@ func CombinedStatus(stage string, views []View, before []PullState, pull note.Pu
 		s.Summary = BeforeMerge
 	}
 	planned := slices.ContainsFunc(views, View.approvable)
-	if stage == project.StagePlan && planned && s.Outcome != note.Failure { // one plan's counts would hide another's destroy
+	if stage == project.StagePlan && planned && s.Outcome != note.Failure { // count all plans, so that no destroy is hidden
 		s.Summary = note.PullSummary(pull)
 	}
 	return Status{Stage: stage, State: s.Outcome, Description: s.Summary}, true

@@ -12,7 +12,7 @@ import (
 
 // WithStanding sets a merge's state as the view's status and the first line of its note.
 func (v View) WithStanding(at place, s mergestatus.Standing) View {
-	if s.State == mergestatus.LeftOut { // the run's report would say that it applied
+	if s.State == mergestatus.LeftOut { // drop the run's report, which would say "applied"
 		v = View{RunID: v.RunID}
 	}
 	line := ProgressView(at, project.StageApply, s.Outcome, s.Summary)
@@ -46,7 +46,7 @@ func WaitStatus(w mergestatus.Wait) Status { return statusOf(mergestatus.Of(w)) 
 // WaitView is the view of a merged pull request that only says why it waits.
 func WaitView(at place, w mergestatus.Wait) View { return View{}.WithStanding(at, mergestatus.Of(w)) }
 
-// WaitViews is WaitView for several places.
+// WaitViews is WaitView for several environments and projects.
 func WaitViews(places []place, w mergestatus.Wait) (views []View) {
 	for _, at := range places {
 		views = append(views, WaitView(at, w))

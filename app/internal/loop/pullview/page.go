@@ -59,7 +59,7 @@ func (p Page) Timeline(change engine.Change, views []View, before []PullState, n
 			e.Env = v.At.Env.Name
 			e.Project = v.At.Project
 			e.URL = v.Row.URL
-			if !slices.Contains(events, e) { // its states may have failed to be stored
+			if !slices.Contains(events, e) { // skip a repeat, as after a failure to store the states
 				events = append(events, e)
 			}
 		}
@@ -88,8 +88,8 @@ const (
 	unapprovedEvent = "no longer approved"
 )
 
-// lastApproval returns the newest event about a place's approvals, or "". The stored row is not enough,
-// because a row has no approvers while a push is planned.
+// lastApproval returns the newest event about an environment's approvals, or "". The stored row is not enough, because
+// a row has no approvers while a push is planned.
 func lastApproval(events []Event, at place) string {
 	for _, e := range slices.Backward(events) {
 		aboutApproval := strings.HasPrefix(e.Text, approvedEvent) || e.Text == unapprovedEvent
@@ -119,7 +119,7 @@ func (v View) eventsSince(last PullState, toldApproval string, open bool, now ti
 		events = append(events, Event{At: v.Plan.PlannedAt.UTC(), Text: "planned: " + row.ChangesText()})
 	}
 	switch {
-	case open && v.Plan.ID == 0: // the next plan shows whether its approvals still count
+	case open && v.Plan.ID == 0: // no event until the next plan shows whether the approvals still count
 	case open && approvalEvent(row) != toldApproval:
 		events = append(events, Event{At: now, Text: approvalEvent(row)})
 	case open || v.Standing.State == "" || sameRow:

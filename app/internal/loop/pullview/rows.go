@@ -26,7 +26,7 @@ func FormOf(views []View, before []PullState) project.Combined {
 	return project.Combined{}
 }
 
-// IsSettled reports that a view only repeats a result whose plan or run has been deleted since it was shown.
+// IsSettled reports whether a view only repeats a result that was already shown, and whose plan or run is now deleted.
 func (v View) IsSettled(before []PullState) bool {
 	last, found := StateAt(before, v.At.Env.Name, v.At.Project)
 	hasContent := v.Plan.ID != 0 || v.RunID != 0 || v.MustNote
@@ -142,7 +142,8 @@ func (v View) step() string {
 
 func sentence(words string) string { return strings.ToUpper(words[:1]) + words[1:] + "." }
 
-// Shown returns the views that have a row: each place once, without those that the pull request no longer concerns.
+// Shown returns the views that have a row: each environment and project once, without those that the pull request no
+// longer concerns.
 func Shown(views []View, before []PullState) (shown []View) {
 	current := slices.ContainsFunc(views, func(v View) bool { return !v.Former })
 	declared := slices.ContainsFunc(views, View.isDeclared)
@@ -160,7 +161,8 @@ func Shown(views []View, before []PullState) (shown []View) {
 	return shown
 }
 
-// Results returns the stored states of the places in which a merged pull request has finished, and that have no view.
+// Results returns the stored states of the environments in which a merged pull request has finished, and that have no
+// view.
 func Results(views []View, before []PullState) []PullState {
 	return slices.DeleteFunc(slices.Clone(before), func(s PullState) bool {
 		return !isFinal(s) || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(s.Env, s.Project) })

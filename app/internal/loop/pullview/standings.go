@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 )
 
-// Standings is the last derived state of a merged pull request in each place, or of a branch's directly pushed commits.
-// Pages and commit statuses are made from it.
+// Standings is the last derived state of a merged pull request in each environment and project, or of a branch's
+// directly pushed commits. Pages and commit statuses are made from it.
 type Standings struct {
 	Branch string `json:"branch"`
 	// Facts is the branch's fingerprint when the entries were derived. A different one means that they may be outdated.
@@ -29,12 +29,12 @@ func PushesFact(branch string) hosting.Fact[Standings] {
 	return hosting.NewFact[Standings]("pushes", branch)
 }
 
-// PendingFact stores the commits of a place whose statuses have not succeeded.
+// PendingFact stores the commits, in an environment and project, whose statuses have not succeeded.
 func PendingFact(at place) hosting.Fact[[]string] {
 	return hosting.NewFact[[]string]("pending", at.Env.Name, at.Project)
 }
 
-// Waits reports whether the pull request waits in any place.
+// Waits reports whether the pull request waits in any environment.
 func (s Standings) Waits() bool {
 	return s.AwaitsApply || slices.ContainsFunc(s.Entries, func(e mergestatus.Entry) bool { return !e.Done() })
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// UnfinishedPlaces returns the places in which a pull request may still change.
+// UnfinishedPlaces returns the environments and projects in which a pull request may still change.
 func UnfinishedPlaces(states []PullState) (places []repository.StatusPlace) {
 	for _, state := range states {
 		if !state.finished() && !state.Former {
@@ -21,7 +21,8 @@ func UnfinishedPlaces(states []PullState) (places []repository.StatusPlace) {
 	return places
 }
 
-// UnsettledPlaces returns the places in which a pull request is unfinished, or that were removed before it had a result.
+// UnsettledPlaces returns the environments and projects in which a pull request is unfinished, or that were removed
+// before it had a result.
 func UnsettledPlaces(states []PullState) (places []repository.StatusPlace) {
 	for _, state := range states {
 		if state.Former || !state.finished() {
@@ -61,7 +62,7 @@ type PullState struct {
 	Title    string   `json:"title,omitempty"`
 	Author   string   `json:"author,omitempty"`
 	Fork     bool     `json:"fork,omitempty"`
-	Closed   bool     `json:"closed,omitempty"`   // or merged
+	Closed   bool     `json:"closed,omitempty"`   // also set if it is merged
 	Planning bool     `json:"planning,omitempty"` // the head's first plan is queued or running
 	Gate     PullGate `json:"gate,omitzero"`
 }
@@ -117,13 +118,15 @@ func StateAt(states []PullState, env, projectName string) (PullState, bool) {
 	return PullState{}, false
 }
 
-// finished reports that the pull request is merged or closed, and that nothing more was to happen in the place.
+// finished reports that the pull request is merged or closed, and that nothing more was to happen in this environment
+// and project.
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
 // isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
 func isFinal(s PullState) bool { return s.finished() && s.Result.Final() && !s.Unconfirmed }
 
-// UnlessEnded marks a view as Finalized if its pull request has already been shown as finished in that place.
+// UnlessEnded marks a view as Finalized if its pull request has already been shown as finished in that environment and
+// project.
 func (v View) UnlessEnded(states []PullState) View {
 	if !hasEnded(v, states) {
 		return v
@@ -136,8 +139,8 @@ func (v View) UnlessEnded(states []PullState) View {
 	return v
 }
 
-// hasEnded reports whether a merged pull request is not shown again in a view's place. It is final there, or it
-// had finished everywhere before that environment was added or got its name back.
+// hasEnded reports whether a view of a merged pull request is no longer to be published. That is so if its stored state
+// is final, or if the pull request had finished everywhere before the environment was added or renamed back.
 func hasEnded(v View, states []PullState) bool {
 	last, shown := StateAt(states, v.At.Env.Name, v.At.Project)
 	finished := len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
@@ -149,16 +152,16 @@ func hasEnded(v View, states []PullState) bool {
 	return isFinal(last)
 }
 
-// WithFormer adds a view for each place that the pull request no longer concerns, such as
-// after a change of its base branch. A status cannot be deleted, so it is replaced once.
+// WithFormer adds a view for each environment and project that the pull request no longer concerns, such as after a
+// change of its base branch. A status cannot be deleted, so it is replaced once.
 func WithFormer(views []View, before []PullState, change engine.Change) []View {
 	all := slices.Clone(views)
 	for _, old := range before {
-		ended := old.finished() && change.State == engine.Merged // its result stays true
+		ended := old.finished() && change.State == engine.Merged // a finished merge keeps its result
 		if ended || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(old.Env, old.Project) }) {
 			continue
 		}
-		state := note.Success // a place that was removed must not block the merge
+		state := note.Success // a removed environment must not block the merge
 		if old.BaseBranch != change.BaseBranch {
 			state = note.Pending
 		}

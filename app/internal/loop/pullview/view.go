@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// View is the derived state of a pull request in one place. The note, the statuses, the plan page
-// and `chant explain` only render it.
+// View is the derived state of a pull request in one environment and project. The note, the statuses, the plan page and
+// `chant explain` only render it.
 type View struct {
 	At        place
 	Note      note.Input
@@ -27,10 +27,10 @@ type View struct {
 	Earlier   []hosting.Plan  // the plans that Plan replaced
 	Included  []cover.Side    // the approved plans of the unapplied merges that Plan includes; set only with Earlier
 	Done      bool            // nothing more will happen here
-	Former    bool            // the pull request no longer concerns this place
+	Former    bool            // the pull request no longer concerns At
 	Unlinked  bool            // its merge is recorded as a direct push
 	Predates  bool            // its merge is older than the environment
-	KeepNote  bool            // the note must not change until the merge is recorded, which reads its plan
+	KeepNote  bool            // keep the note until the merge is recorded, which reads its plan
 	MustNote  bool            // it gets a note although it has no plan or run
 	Declined  bool            // its head is not planned
 	Finalized bool            // it was shown as final before, and is not shown again
@@ -55,7 +55,7 @@ func ProgressView(at place, stage, state, description string) View {
 	}}
 }
 
-// ProgressViews is ProgressView for several places.
+// ProgressViews is ProgressView for several environments and projects.
 func ProgressViews(places []place, stage, state, description string) []View {
 	views := make([]View, len(places))
 	for i, at := range places {

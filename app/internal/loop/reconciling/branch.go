@@ -34,7 +34,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	if err == nil {
 		places = b.Places(branch, r.DefaultEnv)
 	}
-	// People wait for their pull requests, so those go first.
+	// Reconcile the pull requests first, because people are waiting for them.
 	wakeErr := r.wakePulls(ctx, client, branch, tip, places)
 	var storeErr error
 	if err == nil {
@@ -48,8 +48,8 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 func (r *Reconciler) advance(ctx context.Context, client *repository.Client, branch, tip string, b repository.Bound, err error) (open bool, _ error) {
 	switch problem := repository.ForUser(err); {
 	case problem != nil && branch != client.DefaultBranch:
-		return false, nil // nothing says that chant serves this branch
-	case errors.Is(problem, project.ErrNoDeclaration): // the plan of a pull request that adds one may be outdated
+		return false, nil // without a valid declaration, the branch may not be chant's
+	case errors.Is(problem, project.ErrNoDeclaration): // a pull request that adds the declaration may need a new plan
 		return false, r.raiseOpenPulls(ctx, client, nil, branch, tip, nil)
 	case problem != nil:
 		return true, r.write().SetStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), pullview.Status{Stage: project.StageApply, State: note.Failure, Description: gather.InvalidDescription(problem)})
@@ -73,7 +73,7 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 	if err != nil || b.Green == nil || b.Green.Branch != branch {
 		return true, err
 	}
-	// The first recording starts after the previous green commit, so a new tag would hide merges from it.
+	// Tag nothing before the first recording. It starts after the newest green commit, so it would miss merges.
 	if begun && (b.Bot == nil || b.Bot.Tick) {
 		if err := r.Queue.QueueTick(ctx, client.Repo, branch); err != nil {
 			return true, err
@@ -175,7 +175,8 @@ func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, b
 	return r.write().SetStatuses(ctx, client, u.Commit, failed, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: description})
 }
 
-// unplannedPlaces returns the places where a branch's tip failed to plan, unless a run has set its status.
+// unplannedPlaces returns the environments and projects where a branch's tip failed to plan, unless a run has set its
+// status.
 func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Client, branch, commit string) (failed []place, _ error) {
 	b, tip, err := client.BoundNow(ctx, branch)
 	if err != nil || tip != commit {
@@ -197,7 +198,7 @@ func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Cli
 	return failed, nil
 }
 
-// setBranchStatuses sets a status in each place of a branch that the server runs.
+// setBranchStatuses sets a status in each environment and project of a branch that the server runs.
 func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.Client, sha, branch string, s pullview.Status) error {
 	_, places, err := r.PlacesOf(ctx, client, branch)
 	return errors.Join(err, r.write().SetStatuses(ctx, client, sha, r.OfServer(places), s))

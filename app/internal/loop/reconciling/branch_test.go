@@ -72,7 +72,7 @@ func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 
 	newer := pushUnplanned(t, remote, "newer")
 	fail(newer)
-	fail(older) // its job is still retried
+	fail(older) // the job of the older commit is retried and fails again
 	expect(newer, "failure", "no answer")
 	expect(older, "pending", "recording has resumed")
 	if len(forge.Posted) != 2 {

@@ -74,8 +74,8 @@ func (r *Reconciler) fetchExpected(ctx context.Context, client *repository.Clien
 
 // pullRead is a pull request that was read at the same time as its base branch and the ledger.
 type pullRead struct {
-	at         time.Time // zero if they were not
-	generation int64     // before it was read
+	at         time.Time // zero if the branch and the ledger were not read
+	generation int64     // Store.Generation before the read
 	change     engine.Change
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-// A handover lets a pull request's code run.
+// The cached check lets a pull request's code run, so it must be used only once, and only for the same head.
 func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "example.com"}, ID: 7}

@@ -69,10 +69,10 @@ func isBehind(ctx context.Context, client *repository.Client, at place, run host
 // showRecorded replaces the unfinished statuses of an apply's commits, and has their pull requests shown again.
 func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, done record.Apply, newest hosting.Run) error {
 	posted, err := r.write().ApplyState(ctx, client, done.Commit, at)
-	if err != nil || posted == "" { // no server has shown anything of it
+	if err != nil || posted == "" { // no server has set its status, so leave it alone
 		return err
 	}
-	if posted != note.Success { // so it has not been announced either
+	if posted != note.Success { // an unfinished status means that it was not announced either
 		if err := r.announceRecorded(ctx, client.Repo, snap, at, done.Commit, newest); err != nil {
 			return err
 		}
@@ -81,7 +81,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
 		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: mergestatus.IncludedIn(done.Commit).Summary}
-		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // a combined status also needs the result of each place
+		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // a combined status needs each environment's result
 		if i == 0 {
 			s.Description, err = recordedDescription(snap, at, commit)
 		} else {

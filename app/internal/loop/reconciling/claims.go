@@ -23,14 +23,14 @@ func claim(ctx context.Context, client *repository.Client, branch string, places
 		return nil, err
 	}
 	err = repository.Claim(ctx, client, snap, branch, envs)
-	if _, refused := git.Forbidden(err); err != nil && !refused { // the next record shows a refusal on its commit
+	if _, refused := git.Forbidden(err); err != nil && !refused { // a rejected push is reported by the next record job
 		return nil, err
 	}
 	return client.Snapshot(ctx)
 }
 
-// envsInForce returns the environments of some places. One whose applyOnMerge is not approved yet has it off, because
-// people still deploy it by hand.
+// envsInForce returns the environments in places. One whose applyOnMerge is not approved yet has it off, because people
+// still deploy it by hand.
 func envsInForce(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, places []place) ([]project.Env, error) {
 	claims, err := snap.Claims()
 	if err != nil {

@@ -23,7 +23,7 @@ func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client,
 		if err := errors.Join(postedErr, err); err != nil {
 			return err
 		}
-		if posted != note.Failure { // this place had no obstacle, or a run has reported since
+		if posted != note.Failure { // the status did not fail, or a run has replaced it
 			continue
 		}
 		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: description}
@@ -38,7 +38,7 @@ func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client,
 	return nil
 }
 
-// awaitsApply reports whether a place applies on merge, and has applied neither a commit nor a later one.
+// awaitsApply reports whether an environment applies on merge, and has applied neither a commit nor a later one.
 func awaitsApply(ctx context.Context, client *repository.Client, at place, sha string) (bool, error) {
 	if !at.Env.ApplyOnMerge {
 		return false, nil

@@ -36,7 +36,7 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 	if err != nil {
 		return err
 	}
-	if len(states) == 0 && change.BaseBranch == client.DefaultBranch { // it has never been read
+	if len(states) == 0 && change.BaseBranch == client.DefaultBranch { // nothing is stored yet: assume the default
 		states = []pullview.PullState{{Env: r.DefaultEnv}}
 	}
 	if change.State == engine.Merged {
@@ -52,7 +52,8 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 	return err
 }
 
-// showWait shows why a merged pull request waits, in its unfinished places, when its state cannot be derived.
+// showWait shows why a merged pull request waits, in the environments where it is unfinished, when its state cannot be
+// derived.
 func (r *Reconciler) showWait(ctx context.Context, client *repository.Client, change engine.Change, states []pullview.PullState, w mergestatus.Wait) error {
 	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 	if err != nil {

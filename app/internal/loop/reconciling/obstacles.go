@@ -78,7 +78,7 @@ func (r *Reconciler) showStopped(ctx context.Context, client *repository.Client,
 	}
 	o := gather.Obstacle{Rejected: why, Ledger: snap.Tip()}
 	was, err := r.saveObstacle(ctx, client, gather.RejectedFact(branch), o)
-	if err == nil && !was.Same(o) { // the job that has stopped may be the branch's own
+	if err == nil && !was.Same(o) { // wake the merges too: the branch's own job may be stuck
 		err = errors.Join(r.Wake(ctx, client.Repo, branch), r.WakeMerges(ctx, client.Repo, branch))
 	}
 	if err != nil {

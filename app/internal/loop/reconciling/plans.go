@@ -32,7 +32,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 	return concurrently(
 		func() error {
 			defer close(fetched)
-			if planned && !change.Fork { // a fork may never be planned
+			if planned && !change.Fork { // skip forks, which may never be planned
 				_ = client.FetchHead(ctx, change.Number, change.Head) // the plan tries again
 			}
 			return nil
@@ -48,7 +48,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 			if err != nil {
 				return err
 			}
-			select { // the plan waits for the head, so the fetch goes first
+			select { // the plan needs the head, so let the fetch finish first
 			case <-fetched:
 			case <-time.After(handoverAge):
 			}
@@ -104,7 +104,7 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 		Client: client, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
 		Env: r.OnlyEnv,
 	}
-	if r.OnlyEnv == "" { // otherwise another process writes the note
+	if r.OnlyEnv == "" { // with OnlyEnv, another process writes the note
 		in.Ending = func() { r.prefetch(ctx, client, change, places, done.prefetched) }
 	}
 	done.Plans, done.Trust, err = plan(runctl.WithReuse(ctx, reuse), in)

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Pull reconciles a pull request for a server. generation is how often it was raised. open reports
+// Pull reconciles a pull request for a server. generation is how often its reconciliation was requested. open reports
 // whether the sweep should reconcile it again.
 func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number int, generation int64) (open bool, err error) {
 	if read, found := r.takePrefetched(ctx, client, number, generation); found {
@@ -39,7 +39,7 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 	} else if err != nil {
 		return false, fmt.Errorf("reading #%d: %w", number, err)
 	}
-	if change.State == engine.Merged { // its record can use a plan that is still running
+	if change.State == engine.Merged { // do not cancel its plan: the merge record can use it
 		return r.mergedPull(ctx, client, change)
 	}
 	if err := r.Queue.CancelSuperseded(ctx, client.Repo, change); err != nil {

@@ -20,7 +20,7 @@ type CommandQueue interface {
 // Raiser queues reconciliations.
 type Raiser interface {
 	Raise(ctx context.Context, repo engine.Repo, s hosting.Subject) error
-	// RaiseBranches raises the default branch and every tracked branch.
+	// RaiseBranches queues the reconciliation of the default branch and of every tracked branch.
 	RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error
 }
 
@@ -140,7 +140,7 @@ func (r *Receiver) branches(ctx context.Context, forge forges.Forge, repo engine
 	return r.Subjects.RaiseBranches(ctx, repo, info.DefaultBranch)
 }
 
-// pipelineChanged raises the open pull requests that may have a new head pipeline.
+// pipelineChanged reconciles the open pull requests that may have a new head pipeline.
 func (r *Receiver) pipelineChanged(ctx context.Context, forge forges.Forge, repo engine.Repo, commit string, number int) error {
 	if number > 0 {
 		return r.Subjects.Raise(ctx, repo, hosting.PullOf(number))

@@ -32,13 +32,14 @@ func RepairsFact(env, projectName string) hosting.Fact[[]StoredRepair] {
 	return hosting.NewFact[[]StoredRepair]("repairs", env, projectName)
 }
 
-// RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.
+// RepairPath returns the path of a repair's page. The repository, environment and project are encoded, because they may
+// contain slashes.
 func RepairPath(repoKey, projectName string, r record.Repair) string {
 	at := base64.RawURLEncoding.EncodeToString([]byte(repoKey + "\n" + r.Env + "\n" + projectName))
 	return fmt.Sprintf("/repairs/%s/%d", at, r.Number)
 }
 
-// ParseRepairPlace decodes the place in a RepairPath. An invalid one names no repository.
+// ParseRepairPlace decodes the repository, environment and project in a RepairPath. An invalid one names no repository.
 func ParseRepairPlace(encoded string) (repoKey, env, projectName string) {
 	text, err := base64.RawURLEncoding.DecodeString(encoded)
 	parts := strings.Split(string(text), "\n")
@@ -90,7 +91,7 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	if r.Job == nil {
 		storeErr = r.storeRepair(ctx, client.Repo, projectName, result)
 	}
-	if storeErr == nil { // otherwise the comment still has the line
+	if storeErr == nil { // link to the page only if it was stored
 		in.ReviewURL = r.IfSignIn(client.Repo, r.RepairURL(client.Repo, projectName, result.Repair))
 	}
 	return errors.Join(storeErr, r.write().PostNewest(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))

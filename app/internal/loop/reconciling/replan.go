@@ -25,7 +25,7 @@ func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, 
 	if err := fact.Save(ctx, r.Facts, client.Repo, now); err != nil || !now.AwaitsApply {
 		return err
 	}
-	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored
+	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended just before the save
 }
 
 // replan queues a new plan for each outdated one. It waits until the base branch is recorded, because the records say
@@ -43,14 +43,15 @@ func (r *Reconciler) replan(ctx context.Context, client *repository.Client, chan
 		newest[job(p)] = p.BaseTip
 	}
 	for _, v := range views {
-		// A plan on an older base is of a project that no longer exists, so nothing replaces it.
+		// Skip a plan on an older base than its job's newest. Its project no longer exists, so no new plan would
+		// replace it.
 		if v.Note.BaseMoved == "" || v.Plan.BaseTip != newest[job(v.Plan)] {
 			continue
 		}
 		delete(newest, job(v.Plan))
 		var due []git.Commit
 		var err error
-		if env := v.Policy.Env; env.DeclaredAt != change.Head { // otherwise the base has no valid declaration, and nothing records it
+		if env := v.Policy.Env; env.DeclaredAt != change.Head { // a base without a valid declaration is never recorded
 			due, err = gather.Unrecorded(ctx, client, change.BaseBranch, env)
 		}
 		switch {

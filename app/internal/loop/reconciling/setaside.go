@@ -30,7 +30,7 @@ func (r *Reconciler) FailPlan(ctx context.Context, client *repository.Client, re
 // BranchSetAside shows on a commit and its pull request that a branch's job is postponed after repeated crashes. An empty
 // sha means the tip.
 func (r *Reconciler) BranchSetAside(ctx context.Context, client *repository.Client, sha, branch string, a gather.Aside) error {
-	stageName := gather.StageRecord // its status is replaced once the branch has nothing to record
+	stageName := gather.StageRecord // this status is replaced once recording catches up
 	if a.Kind == project.StageApply {
 		stageName = a.Kind
 	}

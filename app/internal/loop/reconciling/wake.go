@@ -29,7 +29,7 @@ type branchMark struct {
 	Facts  string `json:"facts"`
 	Tip    string `json:"tip"`
 	Ledger string `json:"ledger"`
-	// Bases has the last completely applied commit of each place.
+	// Bases has the last completely applied commit of each environment and project.
 	Bases map[string]string `json:"bases"`
 }
 
@@ -74,8 +74,8 @@ func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, b
 	return branchMarkFact(branch).Save(ctx, r.Facts, client.Repo, w.now)
 }
 
-// wakeWaiting reconciles the waiting merges whose state is outdated. After a new tip that includes those of other branches,
-// because the tip may rename or declare their branch.
+// wakeWaiting reconciles the waiting merges whose state is outdated. After a new tip, it also does so for other
+// branches, which the tip may rename or declare.
 func (w *waker) wakeWaiting(ctx context.Context) error {
 	return w.raiseWaiting(ctx, w.client.Repo, func(s pullview.Standings) bool {
 		if s.Branch == w.branch {
@@ -129,11 +129,11 @@ func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at pla
 func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error {
 	s, err := pullview.StandingsFact(number).Load(ctx, w.Facts, w.client.Repo)
 	ended := slices.ContainsFunc(s.Entries, func(e mergestatus.Entry) bool {
-		abandoned := e.Outcome == note.Failure // its environment may be declared again
+		abandoned := e.Outcome == note.Failure // not final: its deleted environment may return
 		endedForGood := e.State == mergestatus.Ended && !abandoned
 		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || endedForGood)
 	})
-	if err != nil || ended || s.Facts == w.now.Facts || s.Waits() { // wakeWaiting has raised one that waits
+	if err != nil || ended || s.Facts == w.now.Facts || s.Waits() { // wakeWaiting handles those that wait
 		return err
 	}
 	return w.Queue.Raise(ctx, w.client.Repo, hosting.PullOf(number))

@@ -11,19 +11,19 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// approval is an approved plan as the gate sees it. Only the judge knows whether it is valid.
+// approval is an approved plan as the code under test sees it. Only the test's checks may read valid.
 type approval struct {
 	cover.Merge
 
 	valid bool
-	// lookup and cloud are the world's when its plan was made.
+	// lookup and cloud are copies of the world's fields, from when the plan was made.
 	lookup int
 	cloud  map[string]values
 }
 
 const gateName = "pr-apply"
 
-// gateDigest is that of every op, so that only its environment tells a line from those of the others.
+// gateDigest is used for every approval, so that the gate records of two environments differ only in the environment.
 var gateDigest, _ = digest.Of("plan", digest.StringOf(gateName))
 
 func (w *world) writeApproval(e *environment, op string) {

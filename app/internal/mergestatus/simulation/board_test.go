@@ -14,9 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// This file collects the facts for a board, as gather and inventory do.
+// This file collects the input of mergestatus.Derive, as packages gather and inventory do.
 
-// board has the merges that are not final, and every root.
+// board calls Derive for every root, and for each merge whose state can still change.
 func (w *world) board() (mergestatus.Facts, mergestatus.Board) {
 	var facts mergestatus.Facts
 	for _, e := range w.envs {

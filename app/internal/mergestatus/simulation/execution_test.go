@@ -21,11 +21,11 @@ type execution struct {
 	end     rootstate.End
 	token   string
 	state   run.State
-	planned int // the world's lookup at that time
-	// started and died are the judge's own knowledge.
+	planned int // the value of world.lookup when the apply planned
+	// started and died are what really happened. Only the test's checks read them.
 	started          map[string]bool
 	died, superseded bool
-	// done has the resources that it has changed, by root, and position that of its record of changes.
+	// done has the resources that the apply has changed, by root. position is the index of its record in env.changes.
 	done     map[string][]string
 	position int
 	// applying are the roots of its running step. pause lets the world move on, and resume continues it.
@@ -144,7 +144,7 @@ func (x *execution) schedule(roots []string) {
 	}
 }
 
-// logApplied notes the commits of which no root has anything left.
+// logApplied marks as applied the commits that none of the roots in left still has to apply.
 func (x *execution) logApplied(left rootstate.Stops) {
 	var behind []string
 	for root := range left {
@@ -161,7 +161,7 @@ func (x *execution) logApplied(left rootstate.Stops) {
 
 func (w *world) unlucky(oneIn int) bool { return !w.calm && w.chance(oneIn) }
 
-// interfere is what people do between two steps.
+// interfere simulates a random action between two steps, such as a freeze, a revocation or a cancel.
 func (x *execution) interfere(root string) {
 	if x.calm {
 		return
@@ -235,7 +235,7 @@ func (x *execution) step(root string) bool {
 	return true
 }
 
-// change is Terraform's part. It returns an error message or "".
+// change simulates terraform apply for a root. It returns an error message or "".
 func (x *execution) change(root string) string {
 	x.judgeStep(root)
 	for _, file := range resourcesOf(root) {

@@ -89,7 +89,7 @@ func (w *world) earlier(e *environment) (chain rootstate.Chain) {
 	return chain
 }
 
-// past has every merge, and calls those recent that an earlier environment holds up.
+// past returns the history with every merge. Recent lists those that still wait for an earlier environment.
 func (w *world) past(e *environment, a rootstate.Apply, approved []cover.Merge) rootstate.Past {
 	past := rootstate.Past{Revoked: e.revoked, Idle: e.States.Idle, Approved: approved, Code: w.code()}
 	for _, c := range slices.Backward(w.commits[1:]) {

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// The judge in this file knows the cloud and what people did. It reads the records only to check them.
+// The checks in this file compare the records with the simulated cloud, and with what users really did.
 
 func (w *world) fault(what string) {
 	w.note("FAULT: " + what)
@@ -37,7 +37,7 @@ func (x *execution) judgeStep(root string) {
 	x.started[root] = true
 	e.started = max(e.started, x.index(x.commit.id))
 	now := x.lookup
-	x.lookup = x.planned // a saved plan keeps what it read
+	x.lookup = x.planned // a saved plan applies the value that it read
 	x.judgeChange(e, root, x.commit)
 	x.lookup = now
 }
@@ -65,7 +65,7 @@ func (w *world) judgeChange(e *environment, root string, c *commit) {
 	}
 }
 
-// wasTried reports whether a commit gave a file a value, and has been in the earlier environments for long enough.
+// wasTried reports whether commit m gave a file a value, and the earlier environments applied m at least e.wait ago.
 func (w *world) wasTried(e *environment, m *commit, file string, value int) bool {
 	if m.files[file] != value || m.changed != file && m != w.commits[0] {
 		return false
@@ -108,7 +108,7 @@ func (w *world) judgeRecords(e *environment) {
 	}
 }
 
-// judgeHook checks that a root's record names a hook that it has deployed, unless someone has approved that version.
+// judgeHook checks that a root which has deployed an unapproved version of the hook is recorded as unreviewed.
 func (w *world) judgeHook(e *environment, root string) {
 	hook := w.commits[w.index(e.Root(root).Deployed)].files["hook"]
 	approved := slices.ContainsFunc(e.approvals, func(m *approval) bool { return m.hasHook(root, hook) })

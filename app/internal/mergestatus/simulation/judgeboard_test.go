@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// judgeBoard checks every standing, and returns the merges that wait.
+// judgeBoard checks the state that Derive gives each merge, and returns the merges that wait.
 func (w *world) judgeBoard() (waits []mergestatus.Entry) {
 	facts, board := w.board()
 	for _, entry := range board.Merges {
@@ -59,7 +59,7 @@ func resourceOf(c *commit, root string) string {
 	return output
 }
 
-// untrue says why a merge's standing is wrong, or returns "".
+// untrue says why the state shown for a merge is wrong, or returns "".
 func (w *world) untrue(e *environment, s mergestatus.Entry) string {
 	c := w.commits[w.index(s.Merge)]
 	behind := w.behind(e, c)
@@ -111,7 +111,7 @@ func (w *world) mayHold(e *environment, c *commit, root string) bool {
 	return !e.runWith(c.id).facts.ByRoot || slices.ContainsFunc(e.changedBy(c), related)
 }
 
-// untrueOfEarlier requires that a merge names the failure which it waits for.
+// untrueOfEarlier checks that a merge which waits for a failure in an earlier environment names that failure.
 func (w *world) untrueOfEarlier(e *environment, s mergestatus.Entry) string {
 	if s.Cause.Failed {
 		w.counts["failed earlier"]++
@@ -157,7 +157,7 @@ func (w *world) untrueOfRoot(e *environment, root string, s mergestatus.RootStan
 	return ""
 }
 
-// judgeCredit checks that a change is credited only to pull requests that edited what it is from.
+// judgeCredit checks that a resource change is attributed to a pull request that could have caused it.
 func (w *world) judgeCredit(c record.ResourceChange) {
 	file := c.Address
 	if file == output {
@@ -173,8 +173,8 @@ func (w *world) judgeCredit(c record.ResourceChange) {
 	}
 }
 
-// isUnlisted reports whether the last edit of a file before a merge could not show its effect: it is an output, or
-// it restores an earlier value.
+// isUnlisted reports whether the last edit of a file before commit number before had no visible effect in its plan.
+// That is so if the file feeds an output, or if the edit restored an earlier value.
 func (w *world) isUnlisted(file string, before int) bool {
 	for i, c := range slices.Backward(w.commits[:before]) {
 		if c.changed == file {
@@ -184,13 +184,14 @@ func (w *world) isUnlisted(file string, before int) bool {
 	return true
 }
 
-// settle ends the faults. People then do only what the standings ask of them, and jobs run only when due.
+// settle stops injecting faults, and runs until no merge waits. Users take only the next steps that chant shows, and
+// jobs run only when due.
 func (w *world) settle() {
 	w.endApplies()
 	for range 20 {
 		for _, e := range w.envs {
 			w.job(e)
-			w.job(e) // the first has recorded what it read, which can change the news once
+			w.job(e) // the records of the first job can make one more job due
 			if w.job(e) {
 				w.fault("jobs in " + e.Name + " stay due although nothing changes")
 			}
@@ -249,7 +250,8 @@ func (w *world) follow(waits []mergestatus.Entry) {
 	}
 }
 
-// await lets time pass. Where a whole holds the merge, no other note may ask for its next step.
+// await lets an hour pass. If the merge waits for a failed apply of a whole environment, it also retries that apply,
+// because no other note may ask for the retry.
 func (w *world) await(cause mergestatus.Cause) {
 	w.now = w.now.Add(time.Hour)
 	if cause.Whole && cause.Failed {

@@ -8,9 +8,10 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// This file lets the applies of a random history overlap. Each is a coroutine that may linger in a step or between two.
+// This file lets the applies of a random history overlap. Each is a coroutine that may pause during a step or between
+// two steps.
 
-// begin runs an apply until it ends or lingers, and reports whether its commit must be planned again.
+// begin runs an apply until it ends or pauses, and reports whether its commit must be planned again.
 func (x *execution) begin(roots []string, beside []*execution) (again bool) {
 	ended := false
 	next, stop := iter.Pull(func(yield func(bool) bool) {
@@ -86,7 +87,7 @@ func (w *world) busy(e *environment, selected []string, beside []*execution) roo
 	return busy
 }
 
-// judgeOverlap checks that a root starts beside none that is related to it, and at no older commit than before.
+// judgeOverlap checks that a root does not start while a related root is applying, or at an older commit than before.
 func (x *execution) judgeOverlap(root string) {
 	if x.env.startedAt[root] > x.index(x.commit.id) {
 		x.fault(root + " moves backwards")

@@ -21,7 +21,7 @@ type storedRun struct {
 	side    cover.Side
 	covered cover.Report
 	stops   rootstate.Stops
-	// refused reports that a whole waits at its gate. execution is nil if the apply did not start.
+	// refused is set if an apply of all roots together waits at its gate. execution is nil if the apply did not start.
 	refused   bool
 	execution *execution
 	// round is the plan of app, once that waits for a round.
@@ -62,7 +62,7 @@ func (r *storedRun) waiting() (entries []changeset.Entry) {
 	return append(entries, cmp.Or(r.round, &changeset.Document{}).Entries...)
 }
 
-// shownStops leaves out those of a whole that its gate explains.
+// shownStops returns the stops to display. An apply of all roots together shows none while it waits at its gate.
 func (r *storedRun) shownStops() rootstate.Stops {
 	switch {
 	case r.facts.ByRoot:
@@ -73,7 +73,7 @@ func (r *storedRun) shownStops() rootstate.Stops {
 	return r.stops.Waits()
 }
 
-// standingFacts has no note yet.
+// standingFacts converts the run to a mergestatus.Run, without the field Shown.
 func (r *storedRun) standingFacts() mergestatus.Run {
 	facts := mergestatus.Run{Report: r.planReport(), Stops: r.shownStops(), Running: r.isRunning()}
 	for _, root := range r.gated() {

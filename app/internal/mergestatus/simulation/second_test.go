@@ -23,8 +23,8 @@ const (
 	stoppedApply  = "Stopped apply"
 	asAWhole      = "Applying as a whole"
 
-	// These are no reasons for a second approval. The simulation has no tracer, which lets an approval count after
-	// other approved merges have changed its code or applied its old values.
+	// These three are not accepted reasons for a second approval. untraced marks one that the real code avoids, by
+	// tracing a plan's differences to other approved merges. The simulation does not model that.
 	untraced      = "untraced"
 	firstApproval = "first approval"
 	noReason      = "no accepted reason"
@@ -34,7 +34,8 @@ const (
 
 var acceptedReasons = []string{withdrawn, otherMerge, overlap, unknownOutput, outsideChange, stoppedApply, asAWhole}
 
-// judgeAsks requires a reason for each root at a gate. As a whole, one root's reason holds the others.
+// judgeAsks checks that each root at a gate has a reason to need an approval. If all roots apply together, one root's
+// reason is enough for all.
 func (w *world) judgeAsks(e *environment, c *commit, r *storedRun) {
 	reasons := map[string]string{}
 	for _, root := range r.gated() {
@@ -55,7 +56,7 @@ func (w *world) judgeAsks(e *environment, c *commit, r *storedRun) {
 	}
 }
 
-// judgeRound counts the round of a reader, if a change of the output that it reads was approved.
+// judgeRound counts a root's round as a second approval, if the change to the output that it reads was approved.
 func (x *execution) judgeRound(root string) {
 	k := ask{world: x.world, env: x.env, commit: x.commit, root: upstream[root][0]}
 	if slices.ContainsFunc(k.merges(x.env.ranAt[root]+1), func(c *commit) bool { return c.changesOutput && len(k.approvalsOf(c)) > 0 }) {
@@ -77,7 +78,7 @@ func (w *world) askAgain(root, why string) {
 	}
 }
 
-// An ask is the plan of one root at a gate.
+// An ask is a request to approve one root's plan at a gate.
 type ask struct {
 	*world
 
@@ -118,7 +119,7 @@ func (k ask) reason() string {
 	if len(approved) == 0 {
 		return firstApproval
 	}
-	since := min(position, k.env.ranAt[k.root]) // also the oldest base of a plan that the root needs
+	since := min(position, k.env.ranAt[k.root]) // lowered below to the oldest base of a needed plan
 	var valid []*approval
 	for _, c := range approved {
 		its := k.validOf(c)
@@ -162,8 +163,8 @@ func (k ask) reason() string {
 	return noReason
 }
 
-// readsRevoked reports whether a merge of the upstream, from a position on, was revoked after one of some approvals,
-// and its plan had a new value of the output that the root reads.
+// readsRevoked reports whether a merge that changed the output which this root reads was revoked after one of the valid
+// approvals. It looks at the upstream's merges from position first on.
 func (k ask) readsRevoked(first int, valid []*approval) bool {
 	if len(upstream[k.root]) == 0 {
 		return false
@@ -224,7 +225,8 @@ func (k ask) unshown(entry changeset.Entry, valid []*approval, since int) string
 	return noReason
 }
 
-// followsUp reports whether an approval has shown a new value on top of the merge whose value the root has now.
+// followsUp reports whether approval m showed the same new value as entry, and was planned on top of the merge whose
+// value is now deployed.
 func (k ask) followsUp(m *approval, entry changeset.Entry) bool {
 	applied := k.cloud[k.root][entry.Address]
 	return k.commits[k.index(m.OnTopOf[0])].files[entry.Address] == applied && slices.ContainsFunc(m.Doc.EntriesOf(k.root), func(shown changeset.Entry) bool {
@@ -244,7 +246,8 @@ func (k ask) isUndone(c *commit, since int) bool {
 	return slices.ContainsFunc(k.merges(since+1), func(later *commit) bool { return k.reverts(later, c) })
 }
 
-// isUnseenRevert reports whether a merge undoes one that the root has not run, and that no approved plan had without it.
+// isUnseenRevert reports whether c reverts a merge that the root has not applied, and that no approved plan of the root
+// included without c.
 func (k ask) isUnseenRevert(c *commit, since int) bool {
 	return slices.ContainsFunc(k.merges(max(since, k.env.startedAt[k.root])+1), func(earlier *commit) bool {
 		return k.reverts(c, earlier) && !slices.ContainsFunc(k.env.approvals, func(m *approval) bool {

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// step is one thing that a person or a job does. Its luck decides the details, so it means the same without the
-// steps before it.
+// step is one thing that a person or a job does. luck seeds its random details, so removing earlier steps does not
+// change them.
 type step struct {
 	act, env, subject string
 	luck              uint64
 }
 
-// history starts with the step "start", whose luck decides the settings.
+// history starts with the step "start", whose seed (luck) picks the settings.
 type history []step
 
 func (h history) String() string {
@@ -37,7 +37,7 @@ func parse(text string) (h history, _ error) {
 	return h, nil
 }
 
-// acts repeats the common ones.
+// acts are the kinds of steps. The common ones are listed several times, so that they are picked more often.
 var acts = strings.Fields(`merge merge job job job job job job proceed proceed proceed overtake overtake overtake
 	approve approve revoke freeze unfreeze request wait switch fail-checks`)
 
@@ -93,7 +93,7 @@ func (w *world) take(s step) {
 	}
 }
 
-// boardEvery limits how many steps are followed by a board, which costs more than all the rest.
+// boardEvery limits the check of Derive's result to one step in this many, because it costs more than all the rest.
 const boardEvery = 8
 
 // play returns the world after a history, or after its first fault.

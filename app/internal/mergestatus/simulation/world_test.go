@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// inputs has the files of each root. A root has one resource for each, with the file's value, except for the
-// hook. That changes no plan, and the cloud has the version that ran last.
+// inputs has the files of each root. Each file is one resource with the file's value. The file "hook" is an exception:
+// it changes no plan, and the cloud has the version that ran last.
 var inputs = map[string][]string{
 	"dev-app": {"hook", "dev-app", "module"}, "dev-db": {"dev-db"}, "web": {"web"},
 	"net": {"net", "routes"}, "app": {"hook", "app", "module"}, "dns": {"dns"},
@@ -46,9 +46,10 @@ type commit struct {
 	files   values
 	changed string
 	green   bool
-	// changesOutput reports that it gives net another value than the applied one.
+	// changesOutput is set if the commit changes net's output from the applied value.
 	changesOutput bool
-	// mayCause has the changes in its plan of a root that it edits, except an output that has waited at a gate. No plan says what causes a change.
+	// mayCause has the changes that this commit's plan shows in the root that it edits. Any of them may be attributed
+	// to it, because a plan does not say what causes a change. An output that has waited at a gate is excluded.
 	mayCause []string
 }
 
@@ -81,7 +82,8 @@ type environment struct {
 	approvals []*approval
 	applied   map[string]time.Time
 	revoked   map[string]rootstate.Revocation
-	// frozen and reached are the judge's own knowledge. reached has when each root was seen to be up to date with a commit.
+	// frozen and reached are the truth, for the test's checks. reached has when each root was first up to date with a
+	// commit.
 	frozen  map[string]bool
 	reached map[string]map[string]time.Time
 	// newest is the last attempt, and started the newest commit at which a root has started.
@@ -96,12 +98,13 @@ type environment struct {
 	merges  map[string]record.Merge
 	changes []record.Changes
 	runs    []*storedRun
-	// appliedBy has the commit of the first apply that left nothing of a merge, and final the merges that are no longer derived.
+	// appliedBy has, by merge, the commit whose apply finished it. final has the merges whose state can no longer
+	// change.
 	appliedBy map[string]string
 	final     map[string]bool
-	// failed is the judge's knowledge of the roots that have started, and that no apply has finished since.
+	// failed has the roots that have really started an apply, and have not finished one since.
 	failed map[string]bool
-	// stopped has when a root was cancelled, or failed in an apply by root, until someone requests one.
+	// stopped has the time at which a root was cancelled, or failed in an apply by root. A request to apply clears it.
 	stopped map[string]string
 }
 
@@ -215,7 +218,7 @@ func withReaders(roots []string) []string {
 	return roots
 }
 
-// plan compares the cloud with some files. An output that is about to change is a hole.
+// plan simulates a plan of some roots with the given files. An output that is about to change is left unknown.
 func (w *world) plan(files values, roots []string) cover.Side {
 	side := cover.Side{Doc: &changeset.Document{}, Sources: map[string]string{}}
 	wanted := maps.Clone(files)
@@ -240,7 +243,7 @@ func (w *world) plan(files values, roots []string) cover.Side {
 				})
 			}
 		}
-		d, _ := digest.Of("plan", digest.StringOf(effects)) // a string always has one
+		d, _ := digest.Of("plan", digest.StringOf(effects)) // cannot fail for a string
 		member.PlanDigest = &d
 		side.Doc.Members = append(side.Doc.Members, member)
 	}
@@ -264,14 +267,14 @@ func (w *world) isUpToDate(root string, c *commit) bool {
 	return !slices.ContainsFunc(resourcesOf(root), func(file string) bool { return file != "hook" && w.cloud[root][file] != c.files[file] })
 }
 
-// code answers from the commits' values.
+// code implements rootstate.Code with the file values of the simulated commits.
 func (w *world) code() rootstate.Code {
 	uses := func(m record.Merge, root string) bool {
 		return slices.Contains(inputs[root], w.commits[w.index(m.Commit)].changed)
 	}
 	return rootstate.Code{
 		Changes: uses, Uses: uses,
-		Dropped: func(record.Merge, string) rootstate.Void { return rootstate.Void{} }, // a merge changes one file, so no part of it is left
+		Dropped: func(record.Merge, string) rootstate.Void { return rootstate.Void{} }, // a merge has one file, so none is partly dropped
 		Reverts: func(later, earlier record.Merge, roots []string) bool {
 			i := w.index(earlier.Commit)
 			j := w.index(later.Commit)

@@ -18,8 +18,8 @@ type AppliedPlan struct {
 	Entries []changeset.Entry `json:"entries,omitempty"`
 	Details report.Details    `json:"details"`
 	Cover   *report.Cover     `json:"cover,omitempty"`
-	// Tried has the changes that may have applied. The next plan shows which of them are left.
-	// It is nil only if the root finished.
+	// Tried has the changes that an unfinished apply may have made; the next plan shows which are left. It is nil only
+	// if the root finished.
 	Tried []changeset.Entry `json:"tried,omitzero"`
 	// ConfirmedBy is the token of the apply whose plan showed that an unknown outcome was a success.
 	ConfirmedBy string `json:"confirmedBy,omitempty"`
@@ -57,7 +57,8 @@ func SumOf(earlier, later []changeset.Entry) (sum []changeset.Entry) {
 	return sum
 }
 
-// AppliedPlans lists what this run applied or tried to, each root from the pass that started it.
+// AppliedPlans lists what this run applied or tried to, with each root's plan taken from the pass (one round of
+// planning and applying) that started the root.
 func AppliedPlans(a *Apply) []AppliedPlan {
 	var out []AppliedPlan
 	for _, p := range a.AllPasses() {

@@ -32,8 +32,8 @@ func (byRoot) checkInput(ApplyInput) error { return nil }
 
 func (byRoot) afterPlan(*Apply) {}
 
-// isRetry reports whether a user has run the same commit again. It is false for a run that follows a new approval, or a
-// request to apply, because that request has already ended the holds that it was for.
+// isRetry reports whether a user has run the same commit again, to retry its failed roots. A run that a new approval
+// started is no retry. Nor is one after `chant apply`, which has already released the roots that it names.
 func (byRoot) isRetry(a *Apply, in ApplyInput, snap *ledger.Snapshot, env rootstate.Env, news rootstate.News) (bool, error) {
 	repeated := news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	if !repeated || !in.Job {
@@ -119,7 +119,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	}
 	opened := false
 	for _, g := range answers {
-		if g.State == applygates.Open { // the earlier search missed it: it is new, or the ledger lacks its plan
+		if g.State == applygates.Open { // the approval is new, or the ledger lacks its plan
 			opened = coverByGate(covered, waiting, a.Commit, g.GatedPlan) || opened
 		}
 	}
@@ -128,7 +128,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	}
 	open := a.Gates.OfKind(applygates.Root).Without(isClosed)
 	a.Gates = a.Gates.Without(func(g AskedGate) bool { return g.Kind == applygates.Root })
-	soFar, err = rn.coverByRootGates(ctx, covered) // for the roots that remain
+	soFar, err = rn.coverByRootGates(ctx, covered) // ask again for the roots that are still uncovered
 	a.Gates = slices.Concat(a.Gates, open)
 	return soFar, err
 }
@@ -155,7 +155,7 @@ func rootRequests(a *Apply, waiting []string, covered cover.Report) (requests []
 		return nil, err
 	}
 	if usesOtherPlanAt(a, all, joint.Document.Digest, covered) {
-		all = project.RootGate(all, strings.Join(waiting, "+")) // asking at the same gate would void the approval in use
+		all = project.RootGate(all, strings.Join(waiting, "+")) // a new plan at the same gate would void its approval
 	}
 	err = add(all, "", waiting)
 	for _, name := range waiting {
@@ -211,7 +211,7 @@ func (byRoot) links(a *Apply, set *planning.PlanSet) map[string]run.Links {
 	return links
 }
 
-// withdrawn takes only the given steps out of the apply. In a group, the other roots wait for the withdrawn one.
+// withdrawn stops only the given steps if one is cancelled or reverted. The rest of its group then waits for that root.
 func (byRoot) withdrawn(ex *execution, holds record.Holds, tasks []*executor.Task) string {
 	a := ex.apply
 	var members []string
@@ -259,7 +259,7 @@ func (byRoot) recordedPlan(a *Apply, snap *ledger.Snapshot) *planning.PlanSet {
 		return err != nil || slices.Contains(refused, name) || guards.Withheld(own.Document) != ""
 	}))
 	if err != nil || len(rest.Members) == 0 {
-		return a.Set // which is not stored
+		return a.Set // the caller will not store this plan either
 	}
 	return rest
 }

@@ -36,7 +36,7 @@ func changesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, 
 func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
 	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
-	if err != nil || a.StartedAt == "" { // an earlier program started this run, and did not record changes
+	if err != nil || a.StartedAt == "" { // an older version started this run without recording changes
 		return nil, err
 	}
 	earlier, err := EarlierRuns(snap, a)
@@ -166,7 +166,7 @@ func approversOfResource(a *Apply, p *Pass, member string, others []string) []st
 			return names
 		}
 	}
-	return a.approvers() // a round that the apply's approvals cover, or a release
+	return a.approvers() // the pass has no approval of its own
 }
 
 // ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.

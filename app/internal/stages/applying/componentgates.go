@@ -135,7 +135,7 @@ func componentRequest(a *Apply, step stepref.Ref) (request, error) {
 			set = p.Set
 		}
 	}
-	members := lists.Without(guarded(step, set), slices.Concat(set.Holes(), planning.Overlaid(set))) // these are planned again, and the gate is asked then
+	members := lists.Without(guarded(step, set), slices.Concat(set.Holes(), planning.Overlaid(set))) // ask for these once they have a real plan
 	if len(members) == 0 {
 		return request{}, nil
 	}

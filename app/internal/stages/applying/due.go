@@ -20,8 +20,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// OnLedger returns the ledger's view of whether a target needs an apply. A CI job stores the mark when it runs, so
-// that the next job can tell whether anything has changed.
+// OnLedger decides from the ledger whether a target needs an apply. The mark summarises the current approvals and
+// requests. A CI job stores it, so that the next job can tell whether anything has changed.
 func OnLedger(snap *ledger.Snapshot, t Target, now time.Time) (record.Mark, reconcile.Apply, error) {
 	if t.Done || t.Refusal != "" {
 		return record.Mark{Version: record.Version, Commit: t.Commit}, reconcile.Apply{}, nil
@@ -48,7 +48,8 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 	return news.Resumes(t.Policy.Env.ByRoot), err
 }
 
-// readHolds notes the approvals and holds that the ledger has now. A user's retry ends some of the holds.
+// readHolds stores in a the ledger's current approvals, and the freezes, failures and cancels that stop roots. A user's
+// retry clears some of those.
 func readHolds(a *Apply, snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
 	env, news, newsErr := readNews(snap, t, a.Scope(), now)
 	retry, retryErr := a.strategy().isRetry(a, in, snap, env, news)
@@ -89,7 +90,8 @@ func newsIn(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootsta
 // listApprovals returns the approvals of the unapplied pull requests, and those given at the gates of unapplied
 // commits.
 func listApprovals(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootstate.Env) (all []rootstate.Approval, _ error) {
-	// An older commit counts as unapplied again when one of its roots stops. Roots that have applied it need no new run.
+	// A commit stays in the unapplied range while any root lacks it. Its approval is no reason to run the roots that
+	// have already applied it.
 	unused := func(roots []string, commit string) []string {
 		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && scope.HasApplied(root, commit) })
 	}

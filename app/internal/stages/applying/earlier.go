@@ -22,7 +22,7 @@ type Before struct {
 	// Rounds are the rounds that opened, and Waves the gated waves.
 	Rounds []report.Round `json:"rounds,omitempty"`
 	Waves  []report.Wave  `json:"waves,omitempty"`
-	// Gates and Covering are the gates and merge commits that authorised the main pass.
+	// Gates and Covering are the gates and merge commits whose approvals authorised the first plan.
 	Gates    []Opened `json:"gates,omitempty"`
 	Covering []string `json:"covering,omitempty"`
 	// Plans are the changes that those applies made, for display.
@@ -51,7 +51,7 @@ func followEarlier(a *Apply, earlier *Apply) {
 		b.Applied = map[string][]run.InputRead{}
 	}
 	passes := earlier.Passes()
-	if passes == nil { // it did not start, so keep what it had inherited
+	if passes == nil { // the previous apply never started, so keep its own Before
 		b.Held = earlier.Before.Held
 		b.Waves = earlier.Before.Waves
 	}
@@ -65,7 +65,7 @@ func followEarlier(a *Apply, earlier *Apply) {
 			b.Components = append(b.Components, m.Component)
 		case m.Status == run.NoChanges:
 		case m.Status == run.Held || len(moved[m.Member]) > 0 || pendingInLaterPass:
-			b.Held[m.Member] = moved[m.Member] // includes failed and unreached roots
+			b.Held[m.Member] = moved[m.Member] // even if it failed or was never started
 		}
 	}
 	b.Rounds = openedRounds(earlier)

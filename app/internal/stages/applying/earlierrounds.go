@@ -6,10 +6,10 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// heldByLedger holds the roots whose current plan is one that a round has asked to have approved. They need that
-// approval even if the stored run is lost, or merges now cover them.
+// heldByLedger makes a root wait for a round if the ledger shows that a round has already asked to approve its current
+// plan. That approval is needed even if the stored run is lost, or merges now cover the root.
 func heldByLedger(a *Apply, snap *ledger.Snapshot, covered cover.Report) error {
-	if a.Release != nil { // a promote lists them in its attempt record
+	if a.Release != nil { // a promote has its waiting roots in its attempt record
 		return nil
 	}
 	newest, err := newestRound(a, snap, nil)

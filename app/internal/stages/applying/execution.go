@@ -21,7 +21,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// execution takes an apply through its passes, and authorises their steps.
+// execution plans and applies the roots of an apply, in as many passes as it takes, and authorises each step.
 type execution struct {
 	*stage.Stage
 	in      ApplyInput
@@ -206,7 +206,7 @@ func (ex *execution) fetch(ctx context.Context, batch bool) error {
 	return nil
 }
 
-// unfinished returns the roots of the current pass whose code is running, or has yet to run.
+// unfinished returns the roots of the current plan whose code is running, or has yet to run.
 func (ex *execution) unfinished() []string {
 	state := &ex.pass.State
 	return slices.DeleteFunc(slices.Clone(state.Order), func(name string) bool { return ex.notRun[name] || state.Members[name].Status.Final() })

@@ -156,7 +156,7 @@ func stateUses(a *Apply) []rootstate.StateUse {
 			if stored := m.Planned.Stored; stored != nil {
 				use.Read = true
 				use.Resources = stored.After
-				if !stored.Empty { // Terraform gives an empty state its lineage only when it applies
+				if !stored.Empty { // an empty state has no stable lineage until it is applied
 					use.Lineage = stored.Lineage
 				}
 			}

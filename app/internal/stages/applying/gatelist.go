@@ -18,7 +18,7 @@ type AskedGate struct {
 	Later int `json:"later,omitempty"`
 	// Part has the plan at the gate of a root or a component. It is a part of another pass, and never runs itself.
 	Part *Pass `json:"part,omitempty"`
-	// Sources and Signed complete the line that approves a hotfix.
+	// Sources and Signed are needed to print the `chant approve` command for a hotfix.
 	Sources string `json:"sources,omitempty"`
 	Signed  bool   `json:"signed,omitempty"`
 	// Result is set at a closed gate of a release's component, for that component's result.
@@ -105,7 +105,7 @@ func store(a *Apply, g answer) {
 		a.Gates = a.Gates.replacing(asked)
 	case applygates.Root:
 		asked.Part = &Pass{Set: g.Plan}
-		if g.State == applygates.Open { // Apply.Earlier gets the approvers, if a root uses their approval
+		if g.State == applygates.Open { // keep only the digest; Apply.Earlier has the approvers
 			asked.Approval = applygates.Approval{Digest: g.Digest}
 		}
 		a.Gates = a.Gates.with(asked)
@@ -116,7 +116,7 @@ func store(a *Apply, g answer) {
 		a.Gates = a.Gates.with(asked)
 	case applygates.Component:
 		asked.Part = &Pass{Set: g.Plan}
-		asked.Reason = "" // Apply.Waits has it
+		asked.Reason = "" // the reason goes into Apply.Waits
 		a.Gates = a.Gates.replacing(asked)
 		if g.State == applygates.Closed {
 			a.Waits = fmt.Sprintf("%s waits at its gate %s: %s", g.Component, g.step.Step().Gate.Name, g.Reason)
@@ -155,7 +155,7 @@ func storeInRelease(a *Apply, g answer) {
 	}
 	passed := g.Record()
 	isKnown := func(old AskedGate) bool { return old.isOpenInRelease() && old.Record() == passed }
-	if !slices.ContainsFunc(a.Gates, isKnown) { // it is asked before each step
+	if !slices.ContainsFunc(a.Gates, isKnown) { // add it once, although it is checked before each step
 		open := applygates.FromRecord(releaseKind(passed.Gate), passed)
 		open.Component = passed.Op
 		a.Gates = a.Gates.with(AskedGate{Gate: open})

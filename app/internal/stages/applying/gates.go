@@ -27,7 +27,7 @@ func (g GatedPlan) line(rule project.ApprovalRule) report.Line {
 	return report.Line{Op: g.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Side().Hash(), Sign: rule.Signed()}
 }
 
-// LineAt returns the line that approves the plan at one of an apply's gates.
+// LineAt returns the `chant approve` command for the plan at one of an apply's gates.
 func LineAt(a *Apply, g GatedPlan) report.Line { return g.line(a.ApprovalRule(g.Op, g.Name)) }
 
 // ApprovalRule returns how many approvals one of the apply's gates needs, and whether they must be signed.

@@ -33,7 +33,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 		return err
 	}
 	a.allow(record.ViaGate, nil)
-	a.Before.Covering = nil // this approval is for all that remains
+	a.Before.Covering = nil // this approval replaces those of earlier runs
 	return nil
 }
 

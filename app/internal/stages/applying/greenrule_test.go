@@ -13,8 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Who wrote a merge is read when it is recorded. Until then its author would be taken
-// for anybody else at the green commit's gate.
+// A merge's authors are known only once it is recorded. Before that, its author could approve at the commit's gate.
 func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	t.Parallel()
 	const one, two = "1111111111111111111111111111111111111111", "2222222222222222222222222222222222222222"

@@ -33,7 +33,8 @@ func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	}
 }
 
-// A hole needs a round even if it is later planned in a group. Every earlier plan's reads count.
+// A root that had no plan at first needs a round, even if it is later planned in a group. The outputs that it read are
+// compared with those of every earlier plan.
 func TestReadsOfEveryEarlierPlanAreCompared(t *testing.T) {
 	t.Parallel()
 	known := func(hash string) *planning.PlannedMember {

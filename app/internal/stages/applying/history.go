@@ -140,7 +140,7 @@ func (a *Apply) idle() map[string]record.Idle {
 // readNotRun updates the list of merges whose code has not run, with the unapplied merges and with revocations.
 func readNotRun(a *Apply, snap *ledger.Snapshot) (err error) {
 	switch {
-	case a.Correction != nil: // its commit is deployed
+	case a.Correction != nil: // its commit is already applied, so no merge is unapplied
 		a.Correction.Idle, err = a.records(snap).NotRun(rootstate.Span{Idle: a.idle()})
 	case a.States != nil:
 		a.States.Idle, err = a.records(snap).NotRun(a.span())
@@ -150,7 +150,7 @@ func readNotRun(a *Apply, snap *ledger.Snapshot) (err error) {
 
 // readRevoked returns the revoked approvals of the merges that have not applied, or whose code has not run.
 func readRevoked(a *Apply, snap *ledger.Snapshot) (map[string]rootstate.Revocation, error) {
-	if a.Release != nil && !a.Release.AppliesOnMerge { // approvals of merges mean nothing there
+	if a.Release != nil && !a.Release.AppliesOnMerge { // only the release's own approvals count here
 		return map[string]rootstate.Revocation{}, nil
 	}
 	return a.records(snap).Revocations(a.Merges, a.idle())

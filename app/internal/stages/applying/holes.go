@@ -20,8 +20,8 @@ func withoutHoles(a *Apply, r cover.Report) cover.Report {
 	return r.WithoutHoles(func(member string) bool { return a.isHole(member) || wasHole[member] })
 }
 
-// gatePlan returns a set in the form that a gate compares with approvals. Only roots that this set could not plan are
-// exempt from the comparison, even if the main pass could not plan others.
+// gatePlan converts a set to the form that a gate compares with approvals. It exempts from the comparison only the
+// roots that have no plan in this set, and not those that had none in the apply's first plan.
 func gatePlan(set *planning.PlanSet) *gate.Plan {
 	p := &gate.Plan{Side: set.Side(), Nothing: set.Nothing(), Holes: map[string][]string{}}
 	for name, m := range set.Members {

@@ -65,7 +65,7 @@ func findHotfixes(a *Apply, approved []cover.Merge) error {
 			lacks := slices.Collect(maps.Values(p.Lacks))
 			switch {
 			case !digest.Same(p.Digest, plan.Doc.Digest):
-			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // not enough alone, but enough with approvals at other commits
+			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // it has its quorum with approvals at other commits
 			case p.Revoked || len(lacks) > 0:
 				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
 			case p.Hash() == plan.Hash():
@@ -151,8 +151,8 @@ func waitingComponents(a *Apply) (components []string) {
 	return components
 }
 
-// HotfixLine returns the approve line that was offered for a hotfix, or the zero Line if there was none or its commit
-// has applied.
+// HotfixLine returns the `chant approve` command that was offered for a hotfix, or the zero Line if there was none or
+// its commit has applied.
 func HotfixLine(snap *ledger.Snapshot, t Target, named report.Line) (report.Line, error) {
 	plans, err := guards.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
 	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.projectName) == named.Op })

@@ -29,7 +29,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 		if err := recordMissing(ctx, st, in, t); err != nil {
 			return nil, err
 		}
-		if t, err = GreenTarget(ctx, st, in); err == nil { // the first record decides the base
+		if t, err = GreenTarget(ctx, st, in); err == nil { // again, because the new records may change the base
 			quiet := in
 			quiet.Progress = nil // the comments are read again after the plan
 			err = readApplyComments(ctx, st, quiet, t)

@@ -81,7 +81,7 @@ func countedFor(a *Apply, of record.Merge) func(key string) bool {
 func withdrawCover(a *Apply, now cover.Report) {
 	rows := slices.Clone(a.Cover)
 	for _, row := range coverRows(now) {
-		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // then its reason says how many approvals it has
+		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // its reason counts approvals, so update it too
 		i := slices.IndexFunc(rows, func(old report.Cover) bool {
 			return old.Member == row.Member && (old.Status == report.Covered || hadVotes)
 		})

@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// findLeftOut finds the roots that the root rules no longer declare, and warns of the merged changes that they miss.
-// It refuses if such a root was not excluded on purpose.
+// findLeftOut finds the roots that the declaration's rules no longer match, and warns of the merged changes that they
+// will never get. It refuses if such a root was not excluded on purpose.
 func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	a := rn.apply
 	left := rootstate.LeftOut{States: rn.session.Left.States, Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
@@ -44,7 +44,7 @@ func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	return left, nil
 }
 
-// missedRoots returns the roots of a merge that were left out after it, or between its approval and the merge.
+// missedRoots returns the roots of a merge that stopped being declared after it, or between its approval and the merge.
 func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, error) {
 	a := rn.apply
 	t := &rn.target
@@ -62,7 +62,7 @@ func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, er
 		return missed, err
 	}
 	approved := guards.ApprovedDocument(t.snap, t.Prefix, approval)
-	if approved == nil { // as after a comment that a CI job read
+	if approved == nil { // not stored, for example if a CI job recorded the approval
 		earlier, err := removals.LeftOutByFiles(ctx, rn.session.Scope, m, approval.Base)
 		return lists.Union(missed, gone(earlier)), err
 	}

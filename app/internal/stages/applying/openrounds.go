@@ -33,7 +33,7 @@ func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, s
 	return opened, nil
 }
 
-// lastLaterPass returns the newest pass after a main one that has a root, in this apply or the previous one.
+// lastLaterPass returns the newest pass that planned a root again, in this apply or the previous one.
 func lastLaterPass(a *Apply, member string) *Pass {
 	for _, p := range slices.Backward(slices.Concat(a.earlierPasses, a.Later)) {
 		if p.State.Members[member] != nil {
@@ -45,8 +45,8 @@ func lastLaterPass(a *Apply, member string) *Pass {
 
 func (g Opened) isRound() bool { return project.ParseGate(g.Gate).Suffix == project.RoundSuffix }
 
-// leftInRound reports whether this pass had an approved round, did not finish a root, and read the same inputs for it
-// as a later plan.
+// leftInRound reports whether p is an approved round that did not finish a root, and whether the root's plan in later
+// reads the same upstream outputs as its plan in p.
 func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
 	state := p.State.Members[member]
 	if !slices.ContainsFunc(p.Opened, Opened.isRound) || state.Status == run.Applied || state.Status == run.NoChanges {

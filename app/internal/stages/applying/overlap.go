@@ -64,8 +64,8 @@ func Awaited(a *Apply) (commits []string) {
 	return commits
 }
 
-// Shows returns the merges whose pull requests should show this apply. A merge that a concurrent apply includes keeps
-// showing that one, unless this one has planned one of its roots.
+// Shows returns the merges whose pull requests should show this apply. If a concurrent apply includes a merge too, its
+// pull request shows this apply only if this apply has planned one of the merge's roots.
 func Shows(a *Apply) (commits []string) {
 	included, awaited := RangeOf(a), Awaited(a)
 	planned := slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool { return a.Stops[name].Busy() })

@@ -92,15 +92,15 @@ func (a *Apply) AllPasses() []*Pass { return slices.Concat([]*Pass{&a.Pass}, a.L
 // begin makes a pass the current one, and stores the apply.
 func (ex *execution) begin(ctx context.Context, p *Pass) error {
 	maps.DeleteFunc(ex.uncovered, func(name string, _ *planning.Uncovered) bool { return p.Set.Members[name] != nil })
-	if ex.apply.current() != p { // asking its gate has already added a round or a wave
+	if ex.apply.current() != p { // a round or a wave was appended when its gate was checked
 		ex.apply.Later = append(ex.apply.Later, p)
 	}
 	ex.pass = p
 	return save(ctx, ex.in.Journal, ex.apply)
 }
 
-// admitPass reports whether the gate of a round or a wave lets its pass start. It adds the pass to
-// the apply, with all its roots held if the gate is closed.
+// admitPass reports whether the gate of a round or a wave is open. It adds p to the apply either way; if the gate is
+// closed, all of p's roots wait.
 func (ex *execution) admitPass(ctx context.Context, g applygates.Gate, p *Pass) (open bool, err error) {
 	a := ex.apply
 	g.Digest, err = changeset.WaveDigest(p.Set.Document.Members)

@@ -162,22 +162,22 @@ func planFiles(a *Apply, snap *ledger.Snapshot, via string) ([]ledger.File, erro
 	return files, err
 }
 
-// writeApplied records that every root is up to date, and stores the plan. It does nothing if that is already
-// recorded. It may release the lease held, which can be nil.
+// writeApplied records that every root is up to date, and stores the plan. It does nothing if that is already recorded.
+// held is the apply's lease, which it may release, or nil.
 func writeApplied(ctx context.Context, st *stage.Stage, client *repository.Client, a *Apply, line []git.Commit, via string, held *stage.SharedLease) error {
 	end, token := a.end(st.Now()), a.Token
-	known, err := client.Ledger.Offline(ctx) // it shows which plans were not stored because they seem to show a secret
+	known, err := client.Ledger.Offline(ctx) // needed to tell which plans were withheld as showing a secret
 	if err != nil {
 		return err
 	}
 	done := applyRecord(a, known, via, end.EndedAt)
 	end.Record = &done
-	if via == record.ViaNothing { // it has claimed no attempt
+	if via == record.ViaNothing { // an empty apply never recorded an attempt
 		token = ""
 	}
 	return repository.Pushed(held.WriteLast(ctx, client.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		untrackSteps(a, env)
-		if env.Continues(a.Token) { // a newer commit has started, whose record follows
+		if env.Continues(a.Token) { // an apply of a newer commit is running, and will write the record
 			return endBeside(a, snap, env, a.end(st.Now()))
 		}
 		files, err := recordFiles(a, snap, done, *env)
@@ -198,7 +198,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, client *repository.Clien
 // recordFiles returns the file that records an apply or a correction, or none if the ledger has it.
 func recordFiles(a *Apply, snap *ledger.Snapshot, done record.Apply, env rootstate.Env) ([]ledger.File, error) {
 	switch {
-	case a.Correction.repair() != nil: // its request has the result
+	case a.Correction.repair() != nil: // a repair's result is stored in the repair's own record
 		return nil, nil
 	case a.Correction != nil:
 		return correctionFiles(a, snap, done)

@@ -242,7 +242,7 @@ func (p *promoter) traceRelease(ctx context.Context) error {
 		return err
 	}
 	t.earlier = nil
-	t.Policy.Env.ByRoot = true // so that the commit's own gates count
+	t.Policy.Env.ByRoot = true // in this mode, approvals at the commit's own gates count too
 	scope, err := ScopeOf(snap, t)
 	if err == nil && p.canCheck(t.Policy) {
 		p.onMerge, err = history.Approvals{Stage: p.Stage, Client: in.Client, Policy: t.Policy, Scope: scope}.Plans(ctx, snap, cover.Side{})

@@ -25,7 +25,7 @@ type Release struct {
 	Open []resume.Gate `json:"open"`
 	// AtGate are the roots that wait at such a gate.
 	AtGate map[string]bool `json:"atGate"`
-	// Rounds maps roots held by an earlier promote to their round, or to 0 if none was requested yet.
+	// Rounds has the round of each root that an earlier promote left waiting for one, or 0 if none was requested yet.
 	Rounds map[string]int `json:"rounds"`
 
 	gates      guards.ManualGates

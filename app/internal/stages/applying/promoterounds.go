@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// recallHeld holds the roots that an earlier promote left for a round, if they still have changes.
+// recallHeld makes the roots that needed a round in an earlier promote wait for it again, if they still have changes.
 func recallHeld(a *Apply) {
 	nothing := a.Set.Nothing()
 	for name := range a.Release.Rounds {
@@ -27,7 +27,7 @@ func recallHeld(a *Apply) {
 	}
 }
 
-// holdForRounds holds back the roots that need the approval of a round.
+// holdForRounds makes the roots wait that need the approval of a round.
 func holdForRounds(a *Apply) error {
 	for _, name := range a.State.Order {
 		if _, held := a.Before.Held[name]; !held || a.State.Members[name].Status != run.Pending {
@@ -44,7 +44,7 @@ func holdForRounds(a *Apply) error {
 func (a *Apply) byComponents() bool { return a.Release != nil && a.Policy.Env.Gate == "" }
 
 // coverInRelease lets the roots of a release without a main gate proceed, because their components' gates are checked
-// when they start. A root that was held for a round still needs that round, if the release has any gate.
+// when they start. A root that was waiting for a round still needs it, if the release has any gate.
 func coverInRelease(a *Apply, set *planning.PlanSet) cover.Report {
 	var r cover.Report
 	nothing := set.Nothing()
@@ -89,8 +89,8 @@ func roundGate(a *Apply, member string) []stepref.Ref {
 	return nil
 }
 
-// waitingElsewhere returns the held roots that planning again cannot help, with their dependents: they are stopped, or
-// wait at a closed gate.
+// waitingElsewhere returns the waiting roots that a new plan cannot help, because they are stopped or at a closed gate.
+// It includes their dependents.
 func waitingElsewhere(a *Apply, passes run.Passes) []string {
 	var names []string
 	for _, name := range passes.Held() {

@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// votesKey returns the key of Apply.Approvers for the single approvals that count towards a root's required number.
-// Only notes use them, because a stored run does not know of later revocations.
+// votesKey returns the key in Apply.Approvers of the users who have approved a root so far, out of the number needed.
+// Only notes use that list, because it misses later revocations.
 func votesKey(member string) string { return "votes for " + member }
 
 // readQuorum reads the single approvals that may add up to the required number. It also notes who has approved a merge

@@ -26,7 +26,7 @@ func (k asker) verdict(ctx context.Context, snap *ledger.Snapshot, g GatedPlan) 
 		return gate.Verdict{}, err
 	}
 	plan := gatePlan(g.Plan)
-	if g.State == applygates.Open { // the plan may be a later one than was approved
+	if g.State == applygates.Open { // the roots may have been planned again since the approval
 		return guards.DecideGate(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Approval.Sources}, *plan)
 	}
 	return guards.DecideGate(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Plan: plan})

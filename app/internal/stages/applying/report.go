@@ -65,7 +65,7 @@ func endAsUnplanned(a *Apply) {
 	a.endAs(report.PlanFailed, report.PlanFailedMessage(a.Report.Members))
 }
 
-// endAsApplied ends an apply with nothing left to do as applied, for what earlier runs have done.
+// endAsApplied marks an apply and all its roots as applied, when earlier runs have already done the work.
 func endAsApplied(a *Apply) {
 	a.endAs(report.Applied, "")
 	for i := range a.Report.Members {

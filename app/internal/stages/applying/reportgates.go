@@ -34,7 +34,7 @@ func reportGates(a *Apply) (message string) {
 	a.Rounds = slices.DeleteFunc(slices.Clone(a.Rounds), func(r report.Round) bool { return r.Roots })
 	for _, g := range a.reached() {
 		switch {
-		case g.Pass == nil: // the main gate is the report's own, and a release has its gates in its results
+		case g.Pass == nil: // reported elsewhere: the main gate, and those of a release
 		case g.Kind == applygates.Round && g.State == applygates.Open:
 			endRound(a, g)
 		case g.Kind == applygates.Component:

@@ -52,7 +52,7 @@ func reportCancelledSteps(a *Apply, recorded map[string]record.Stop) {
 			continue
 		}
 		stop := recorded[m.Member]
-		if state.Cancelled && stop.Cause != record.Cancelled { // not recorded yet, or resumed since
+		if state.Cancelled && stop.Cause != record.Cancelled { // the ledger lacks the cancel, or a later request cleared it
 			stop = record.Stop{Cause: record.Cancelled}
 		}
 		if stop.Cause == record.Cancelled {
@@ -122,7 +122,7 @@ func warnOfUnended(a *Apply, in ApplyInput) {
 		}
 		a.Report.Members[i].MayExist = nil
 		p := facts.Plans[m.Member]
-		notStarted := in.Resume != nil && !slices.Contains(in.Resume.Failed, m.Component) // a resume record lists running steps as failed
+		notStarted := in.Resume != nil && !slices.Contains(in.Resume.Failed, m.Component) // a step that had started would be in Failed
 		if len(facts.Unended(m.Member)) == 0 || p.Empty || notStarted {
 			continue
 		}
@@ -134,7 +134,7 @@ func warnOfUnended(a *Apply, in ApplyInput) {
 	}
 }
 
-// inheritAdvice repeats what the error of a lost step advised, such as how to release the lock that it left.
+// inheritAdvice copies the advice from the error of an interrupted step, such as how to release the lock that it left.
 func inheritAdvice(a *Apply, earlier *Apply, member string) {
 	if earlier == nil {
 		return

@@ -19,8 +19,8 @@ func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Re
 	return t.records.Resume(scope.Range, t.Policy.Env.ByRoot, ask), nil
 }
 
-// EndHolds lets roots start again after a cancel, a failure or an interrupted step, because a user has asked for an
-// apply.
+// EndHolds clears the ledger records that stop roots after a cancel, a failure or an interrupted step. It is called
+// when a user asks for an apply.
 func EndHolds(ctx context.Context, client *repository.Client, projectName, env string, scope rootstate.Scope) error {
 	return repository.EditHolds(ctx, client, "Apply requested", project.LedgerPrefix(projectName), env, func(e *rootstate.Env) {
 		e.Retry(scope)

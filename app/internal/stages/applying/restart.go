@@ -65,7 +65,7 @@ func (a *Apply) Abandon(cause string) {
 	state.Halt(fmt.Sprintf("superseded: this run could not be resumed after a restart (%s), so it is planned again", cause))
 	conclude(a)
 	if a.Passes().Complete() {
-		a.Fresh = true // only the record remains
+		a.Fresh = true // all steps have ended, but a new apply must write the record
 	}
 	writeReport(a)
 }

@@ -71,7 +71,7 @@ func recordedReads(p *planning.PlanSet) map[string][]resume.Read {
 			out[name] = append(out[name], resume.Read{From: read.From, Output: read.Output, Hash: read.Hash})
 		}
 		hash := ""
-		if m.Previewed { // as in a group, any value is approved
+		if m.Previewed { // approving a preview accepts any value
 			hash = resume.Within
 		}
 		for _, read := range m.Unknown {

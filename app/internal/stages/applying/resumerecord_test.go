@@ -168,7 +168,7 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 	}
 }
 
-// A held member needs its round even if its reads have changed back.
+// A root that waits for a round still needs it if its inputs have changed back.
 func TestRecordCannotSkipARound(t *testing.T) {
 	t.Parallel()
 	covered := cover.Report{Members: []cover.Verdict{{Member: "app", Status: cover.NothingToDo}, {Member: "db", Status: cover.Covered}}}

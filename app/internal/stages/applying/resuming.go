@@ -45,7 +45,7 @@ func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, e
 	if rn.in.Resume == nil {
 		return false, nil, nil
 	}
-	if old := r.Apply(); len(r.Failed) == 0 { // a finished apply leaves its record behind
+	if old := r.Apply(); len(r.Failed) == 0 { // the file may be left over from a finished apply
 		if _, finished, err := rn.snap.Read(record.AppliesPath(a.Prefix, old.Env, old.Head)); err == nil && finished {
 			return false, nil, nil
 		}
@@ -56,7 +56,7 @@ func (rn *runner) tryResume(ctx context.Context) (taken bool, unused []string, e
 // needsRound returns why a resume record cannot be used, or "". A root whose inputs changed needs a new approval, even
 // if they have changed back.
 func needsRound(a *Apply, covered cover.Report) string {
-	if a.gated() || a.Release != nil { // they wait at their own gates
+	if a.gated() || a.Release != nil { // here such roots wait at a wave's or a component's gate
 		return ""
 	}
 	moved := a.moved(nil)
@@ -73,7 +73,7 @@ func (in ApplyInput) stopped() *resume.Record {
 	switch {
 	case in.Resume != nil || in.Earlier == nil:
 		return in.Resume
-	case in.Earlier.Passes() == nil: // it failed to plan, or waited
+	case in.Earlier.Passes() == nil: // it never started, so pass on the progress before it
 		return in.Earlier.Stopped
 	}
 	r := in.Earlier.ResumeRecord()
@@ -196,7 +196,7 @@ func (rn *runner) resumeFrom(ctx context.Context, r resume.Record, covered cover
 		a.Resumed = &report.Resumed{Applied: r.Completed}
 		progress = fmt.Sprintf("resuming: already applied %s; the rest applies under the original approvals", strings.Join(r.Completed, ", "))
 	}
-	if a.Unfinished != nil && a.Unfinished.ApprovedBy == nil { // an earlier release, or a crash, stored none
+	if a.Unfinished != nil && a.Unfinished.ApprovedBy == nil { // after a crash or an old version, the ledger lacks them
 		a.Unfinished.ApprovedBy = r.Apply().ApprovedBy
 	}
 	a.setCover(covered)

@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// holdForLater holds the uncovered roots and their dependents if an earlier run left them waiting at a round or a
-// wave. It reports whether it did, and then the other roots can proceed.
+// holdForLater makes the uncovered roots and their dependents wait, if an earlier run left them waiting at a round or a
+// wave. It reports whether it did, in which case the other roots can proceed.
 func (rn *runner) holdForLater(ctx context.Context, s *run.State, uncovered []cover.Verdict) (bool, error) {
 	a := rn.apply
 	names, held := make([]string, len(uncovered)), true
@@ -93,9 +93,9 @@ func gatesAsked(a *Apply, snap *ledger.Snapshot, plan *digest.Digest) ([]string,
 	return names, err
 }
 
-// nextPass replans the held roots with the current outputs. The covered ones form the next pass; if
-// there are none, the rest need a round's approval. It returns nil if nothing is held, the round waits
-// or an input still has no value.
+// nextPass plans the waiting roots again, with the current outputs. It returns a pass of those that existing approvals
+// cover or, if there are none, asks for the approval of a round. It returns nil if no root waits, the round is not
+// approved, or an input still has no value.
 func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	a := ex.apply
 	passes := a.Passes()
@@ -152,8 +152,8 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 	return ex.startRounds(ctx, passes, set)
 }
 
-// planHeld replans held roots and returns those still held. If a failure removes part of a group, the
-// rest is planned again, because a group's plan applies as a whole.
+// planHeld plans the waiting roots again, and returns those that did not fail. If part of a group fails, the rest is
+// planned once more, because a group's plan applies as a whole.
 func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []string) (*planning.PlanSet, []string, error) {
 	for {
 		ex.session.Progress(fmt.Sprintf("replanning held members: %s", strings.Join(held, ", ")))
@@ -169,7 +169,7 @@ func (ex *execution) planHeld(ctx context.Context, passes run.Passes, held []str
 	}
 }
 
-// failUnplanned fails the roots that could not be replanned, and returns those still held.
+// failUnplanned fails the roots that could not be replanned, and returns the others.
 func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) []string {
 	for _, name := range members {
 		if m := set.Members[name]; m.Error != "" {
@@ -179,7 +179,7 @@ func failUnplanned(passes run.Passes, set *planning.PlanSet, members []string) [
 	return slices.DeleteFunc(slices.Clone(members), func(name string) bool { return passes.Member(name).Status != run.Held })
 }
 
-// planAgain plans roots of the selection that were held back.
+// planAgain plans some of the selected roots again, after they have waited for their upstreams or for a round.
 func (ex *execution) planAgain(ctx context.Context, members []string) (*planning.PlanSet, error) {
 	in := ex.session.Input()
 	in.Only = members
@@ -187,7 +187,7 @@ func (ex *execution) planAgain(ctx context.Context, members []string) (*planning
 	return planning.PlanMembers(ctx, ex.Stage, in)
 }
 
-// valueless names the outputs that held roots read and that still have no value.
+// valueless names the outputs that the roots in held read, and that still have no value.
 func valueless(p *planning.PlanSet, held []string) string {
 	var reads []string
 	for _, name := range held {

@@ -57,7 +57,7 @@ func releaseLost(ctx context.Context, a *Apply, in ApplyInput, t *Target, now ti
 	if in.Unattended || in.IfDue || in.Earlier != nil || in.DryRun || len(t.records.Holds.Running) == 0 {
 		return nil
 	}
-	if in.Job { // an approval, or a request for another root, may have started it
+	if in.Job { // a job that was due anyway is no request to retry
 		if _, apply, err := OnLedger(t.snap, *t, now); err != nil || apply.Due() {
 			return err
 		}

@@ -10,11 +10,11 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// extraPlans is how often a root may be planned beyond once per root of the apply,
-// which is what the longest chain of readers needs.
+// extraPlans is the margin in the limit on how often one root is planned. The longest chain of dependents needs one
+// plan for each root of the apply; the limit is that number plus extraPlans.
 const extraPlans = 4
 
-// refuseEndless gives up on a held root whose inputs never stop changing.
+// refuseEndless returns an error if a waiting root has been planned too often, because its inputs keep changing.
 func refuseEndless(a *Apply, held []string) error {
 	for _, member := range held {
 		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
@@ -25,7 +25,7 @@ func refuseEndless(a *Apply, held []string) error {
 }
 
 // holdStaleReaders runs after every root has ended, and checks whether a remote state has changed since its readers
-// were planned. It holds those readers and their dependents in a new pass, to be planned and approved again.
+// were planned. If so, those readers and their dependents are planned and approved again.
 func (ex *execution) holdStaleReaders(ctx context.Context) error {
 	a := ex.apply
 	if !a.Passes().Complete() {
@@ -68,7 +68,7 @@ func (ex *execution) holdAgain(ctx context.Context, names []string, reads map[st
 		return err
 	}
 	set := *subset
-	set.Groups = nil // they were reported when they applied
+	set.Groups = nil // or the report would list the applied groups twice
 	p := &Pass{Set: &set}
 	p.State, err = a.newState(p.Set, set.Document.Digest)
 	if err != nil {

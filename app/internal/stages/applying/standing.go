@@ -13,7 +13,8 @@ import (
 // RangeOf returns the commits that an apply includes, and how far each root had got before it.
 func RangeOf(a *Apply) rootstate.Range { return a.span().Range }
 
-// Relinked reports whether the record of an included merge has been written or completed since the apply read it.
+// Relinked reports whether the ledger record of one of the apply's merges was written or completed since the apply read
+// it.
 func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
 	for _, m := range a.Included {
 		now, err := repository.ReadMerge(snap, a.Prefix, a.Policy.Env.Name, m.Commit)

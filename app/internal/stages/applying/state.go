@@ -56,8 +56,8 @@ type Apply struct {
 	Members []string `json:"members,omitempty"`
 	// Upstream maps each planned root to those that it depends on or reads.
 	Upstream map[string][]string `json:"upstream,omitempty"`
-	// Holds are the freezes, failures and cancels that the ledger had at the start. Retry is set if a user asked
-	// to run the commit again, and then the holds that such a request ends are left out.
+	// Holds are the freezes, failures and cancels that the ledger had at the start. Retry is set if a user asked to run
+	// the commit again; Holds then omits those that a retry clears.
 	Holds record.Holds `json:"holds,omitzero"`
 	Retry bool         `json:"retry,omitempty"`
 	// States is what the ledger knew of the roots' Terraform states at the start. It is nil for a correction,
@@ -68,7 +68,7 @@ type Apply struct {
 	Unfinished *record.Attempt `json:"unfinished,omitempty"`
 	// Before has the results of earlier applies of the same commit.
 	Before Before `json:"before"`
-	// Stopped carries the previous apply's progress forward, in case this one ends before it starts.
+	// Stopped is the previous apply's progress. It is passed on to the next apply if this one never starts.
 	Stopped *resume.Record `json:"stopped,omitempty"`
 	// Resumed lists the components that an earlier apply of this commit completed. It may be nil.
 	Resumed *report.Resumed `json:"resumed,omitempty"`
@@ -112,14 +112,14 @@ type Apply struct {
 	Message string         `json:"message,omitempty"`
 	// Waits says why an apply that has started cannot continue.
 	Waits string `json:"waits,omitempty"`
-	// Pending has the commits that stopped roots have yet to apply, once an apply by root has ended.
+	// Pending has the commits that the stopped roots still lack. It is set when an apply by root ends.
 	Pending []string `json:"pending,omitempty"`
 	// Open has the IDs of the locks that prevented planning.
 	Open []string `json:"open,omitempty"`
 	// Cancelled says who cancelled a server's run that did not finish.
 	Cancelled string `json:"cancelled,omitempty"`
-	// Fresh requests a new apply of the same commit, after a halt or an unknown outcome. Again counts the
-	// consecutive such requests that led to this apply.
+	// Fresh asks for a new apply of the same commit, after this one was halted or lost a step's result. Again counts
+	// how many such requests in a row led to this apply.
 	Fresh bool `json:"fresh,omitempty"`
 	Again int  `json:"again,omitempty"`
 	// Tries counts failed attempts to resume after a crash.
@@ -163,7 +163,7 @@ type transient struct {
 
 	// verdicts is Apply.Cover with the approved plans themselves.
 	verdicts cover.Report
-	// decided has every root that may not start. Apply.Stops has only some of them in an apply as a whole.
+	// decided has every root that may not start. If all roots apply together, Apply.Stops has only some of them.
 	decided rootstate.Stops
 	// endedEarly is set if the apply has ended before any step, for example at a closed gate.
 	endedEarly bool

@@ -37,9 +37,10 @@ func (a *Apply) UnmarshalJSON(data []byte) error {
 	return nil
 }
 
-// version0 has the fields that only applies without a version have. Only servers store applies, so none is a release.
+// version0 has the fields of the stored format from before Apply.Version existed. It has none for a promote, because
+// only servers store applies.
 type version0 struct {
-	version0Answer                 // of the main gate
+	version0Answer                 // the answer of the main gate
 	ComponentGates []*version0Pass `json:"componentGates"`
 	RootGates      []*version0Pass `json:"rootGates"`
 }
@@ -51,7 +52,7 @@ type version0Answer struct {
 	Missing []gate.Need `json:"missing"`
 }
 
-// version0Pass is a pass that holds its own gate.
+// version0Pass is a pass in the old format, in which each pass stored its own gate.
 type version0Pass struct {
 	Pass
 	version0Answer

@@ -44,7 +44,7 @@ func eachSelector(t *testing.T, visit func(at token.Position, of, name string)) 
 func TestNoDecisionReadsTheReport(t *testing.T) {
 	t.Parallel()
 	allowed := []string{
-		"report.go", "reportend.go", "reportgates.go", "reportstops.go", // write it
+		"report.go", "reportend.go", "reportgates.go", "reportstops.go", // these files write the report
 		"lapsed.go", // corrects a copy for display
 		"stored.go", // converts the format without a version
 	}

@@ -204,7 +204,7 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 	return nil
 }
 
-// holdRules adds the earlier approval rules to the policy if nobody has approved their change, so that a merge cannot
+// holdRules keeps the earlier approval rules in the policy if nobody has approved their change, so that a merge cannot
 // loosen its own rules.
 func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snapshot, tip *project.Declaration) error {
 	held, heldErr := repository.HeldDeclarations(ctx, in.Client, snap, t.Policy.Env, in.Project)
@@ -216,7 +216,7 @@ func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snap
 	if err := errors.Join(heldErr, recordErr, baseErr); err != nil {
 		return err
 	}
-	if base != nil && recorded == nil && len(held) == 0 && t.records.Applied == nil { // the ledger knows no earlier rules
+	if base != nil && recorded == nil && len(held) == 0 && t.records.Applied == nil { // no records: use the base's rules
 		held = append(held, base)
 	}
 	return t.hold(in, tip, held...)
@@ -304,7 +304,7 @@ func ScopeOf(snap *ledger.Snapshot, t Target) (applygates.Scope, error) {
 	}
 	s.Span = s.WithMerges(merges, records)
 	unrun := s.Span
-	if s.Path == rootstate.Correction { // its commit is deployed
+	if s.Path == rootstate.Correction { // its commit is already applied, so no merge is unapplied
 		unrun.Merges = nil
 	}
 	s.Idle, err = history.In(snap, t.Prefix, t.Policy.Env.Name).NotRun(unrun)

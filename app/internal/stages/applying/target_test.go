@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Either end of the range may have the weaker rules.
+// The stricter approval rules must hold, whether they are at the base of the applied range or at the branch's tip.
 func TestAHeldRuleBindsAnApplyBesideTheTip(t *testing.T) {
 	t.Parallel()
 	declaring := func(approvers ...string) *project.Declaration {

@@ -87,7 +87,7 @@ func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (roo
 		return rootstate.Checked(""), nil
 	}
 	changed := "the rules changed in " + project.Short(ex.tip.changedIn)
-	for _, name := range ex.unfinished() { // the owners of a root also own its commands
+	for _, name := range ex.unfinished() { // add the roots, because their owners also own the commands
 		members = lists.Union(members, a.components[a.Set.Members[name].Component].Roots())
 	}
 	if rule := ex.tip.stricter.NeedsPlan(members); rule != "" {

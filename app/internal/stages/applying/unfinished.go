@@ -18,7 +18,7 @@ func unfinishedMembers(a *Apply) (names []string) {
 		}
 	}
 	applied := rootstate.Range{Commits: a.Range, Ahead: a.Ahead}
-	for _, m := range a.Merges { // another command may have deployed the merge
+	for _, m := range a.Merges { // even if reverted: a run by hand may have deployed it
 		for _, name := range slices.Concat(m.Changed, slices.Collect(maps.Keys(m.Sources))) {
 			if !applied.HasApplied(name, m.Commit) {
 				names = append(names, name)

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// A hole of the main pass has a real plan in its round, so its sources must be approved too.
+// A root that could not be planned at first gets a real plan in its round, so its sources must then be approved too.
 func TestARoundChecksTheSourcesOfAFormerHole(t *testing.T) {
 	t.Parallel()
 	set := &planning.PlanSet{Document: &changeset.Document{}, Sources: map[string]string{}, Members: map[string]*planning.PlannedMember{}}

@@ -17,8 +17,8 @@ import (
 // gated reports whether the environment has a gate before each wave after the first. Such an apply has no rounds.
 func (a *Apply) gated() bool { return a.Policy.Env.WaveGate != "" }
 
-// holdLaterWaves holds all waves after the first, to replan each when it is reached. Waves before
-// OnlyWave have finished.
+// holdLaterWaves postpones all waves after the first, so that each is planned again when it is reached. With OnlyWave,
+// the waves before it have already finished.
 func holdLaterWaves(a *Apply) error {
 	if !a.gated() {
 		return nil
@@ -105,8 +105,7 @@ func (ex *execution) nextWave(ctx context.Context, passes run.Passes) (*Pass, er
 	}
 }
 
-// firstHeld returns the first wave with held roots, and those of them that do not wait at another
-// gate.
+// firstHeld returns the first wave with postponed roots, and those of its roots that do not wait at another gate.
 func firstHeld(passes run.Passes, elsewhere []string) (wave int, members []string) {
 	for _, name := range lists.Without(passes.Held(), elsewhere) {
 		at := passes[0].Members[name].Wave
@@ -149,7 +148,7 @@ func (rn *runner) askAgain(ctx context.Context) (asked bool, err error) {
 		return false, nil
 	}
 	covered := cover.Decide(nil, a.Set.Side(), a.Set.NotRun())
-	if covered.Complete() { // nothing has changes
+	if covered.Complete() { // even no approval is enough, so nothing has changes
 		return false, nil
 	}
 	reason, err := rn.asker().checkMainPass(ctx, rn.snap)

@@ -48,7 +48,7 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 	if reason := r.CompletedIsDone(freshPlan(a)); reason != "" {
 		return repository.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
-	if len(a.Set.Members) == 0 { // an apply by root has finished them all
+	if len(a.Set.Members) == 0 { // earlier applies by root have finished every root
 		a.endAs(report.Nothing, "")
 		return nil
 	}
@@ -73,7 +73,7 @@ func wavesBefore(a *Apply, r resume.Record) (waits int, err error) {
 		switch {
 		case i < 0 || r.Waves[i].Status == report.WaveNotStarted:
 			return 0, repository.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
-		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // otherwise a closed component gate holds only its dependents
+		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // at the wave's own gate, not a component's
 			return k, nil
 		}
 	}

@@ -85,7 +85,7 @@ func (rn *runner) approveWhole(ctx context.Context) error {
 			return rn.decideGate(ctx, covered)
 		}
 		a.Resumed = doneBefore(a)
-		unused = nil // only the round remains
+		unused = nil // all else is approved, so omit the resume record's warnings
 	}
 	a.Warnings = append(a.Warnings, unused...)
 	a.State = state

@@ -221,8 +221,8 @@ func (in HandApproval) offeredEnv(snap *ledger.Snapshot) (string, error) {
 	return envs[0], err
 }
 
-// onlyEnv returns the only environment that can have the approval's gate, or "" if none or several can. If just one is
-// declared, it has every round and wave, because a flag can name their gates.
+// onlyEnv returns the only environment that can have the approval's gate, or "" if none or several can. A single
+// declared environment matches any gate of a round or a wave, because a flag can rename those gates.
 func (in HandApproval) onlyEnv() string {
 	name := in.Approval.Gate
 	envs := in.Declaration.Envs("")

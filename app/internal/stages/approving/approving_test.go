@@ -33,7 +33,7 @@ func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 	decided := 0
 	stage := &stage.Stage{Now: func() time.Time {
 		if decided++; decided == 1 {
-			revoke() // between what the approval was decided on and its push
+			revoke() // after Approve has read the ledger, and before it pushes
 		}
 		return time.Now()
 	}}

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// LastCentralRules returns the central rules under which an environment last applied. Only the server knows whether
-// they still hold.
+// LastCentralRules returns the central rules under which an environment last applied. They may have changed since,
+// which only the server knows.
 func LastCentralRules(ctx context.Context, client *repository.Client, projectName, env string) ([]project.CentralRule, error) {
 	snap, err := client.Ledger.Offline(ctx)
 	if err != nil {

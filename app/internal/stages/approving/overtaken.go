@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// overtaken refuses an approval at a green commit's gate that no apply would use. Otherwise it returns
-// the command that approves a newer commit, if one waits.
+// overtaken refuses an approval at a commit's gate if no apply would use it any more. Otherwise it returns the command
+// that approves a newer commit, if one waits.
 func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) (next string, err error) {
 	if project.RepairOf(a.Op) > 0 {
 		if r, err := repository.OpenRepairOf(snap, a.Op); err != nil || r != nil {
@@ -33,7 +33,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	if err != nil {
 		return "", err
 	}
-	// A drift correction is at the applied commit, and a newer commit ends it only by being applied.
+	// A drift correction is at a commit that is already applied. Only the apply of a newer commit makes it obsolete.
 	drift := project.DriftOf(a.Gate) > 0
 	newest := a
 	done := false
@@ -69,8 +69,8 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	return guards.OfferText(snap, prefix, a.Env, line), nil
 }
 
-// onlyForItsCommit reports whether the gate is a wave's or a component's. It is false for an undeclared name,
-// because a flag of the apply can name the main gate.
+// onlyForItsCommit reports whether the gate is a wave's or a component's, whose approval no newer commit can use. It is
+// false for an undeclared name, which may be the main gate as named by --gate.
 func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
 	kind := applygates.KindOf(a.Gate, in.policy(a).Env.Gate)
 	return kind != applygates.Other && !kind.OutlivesCommit()

@@ -86,8 +86,8 @@ func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, e
 	return repository.Refusef("%s. %s", refusal.Message, guards.OfferText(snap, project.LedgerPrefix(in.Project), a.Env, line))
 }
 
-// bind ties an approval to its plan, and refuses it if no such plan is known. For a pull request, the planned commits
-// are enough, because recording the merge plans them again.
+// bind ties an approval to its plan, and refuses it if no such plan is known. For a pull request, its head and base are
+// enough, because the plan is made again when the merge is recorded.
 func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manualPlan, lines []gate.Record) (gate.Approval, error) {
 	a := p.approval
 	number, _, ofPull := project.PullOf(a.Op)
@@ -109,7 +109,7 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 	case ofPull:
 		return in.bindHead(ctx, a, number)
 	case waits != nil && digest.Same(waits.PlanDigest, a.Digest),
-		d.Satisfied && p.waited: // a gate whose digest is approved for other sources writes no pending record
+		d.Satisfied && p.waited: // no new pending record is written for an approved digest
 		return a, nil
 	case waits == nil || waits.PlanDigest.IsZero():
 		return a, repository.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
@@ -142,7 +142,7 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 	if a.Base != "" {
 		return a, nil
 	}
-	// Assume the oldest base that the plan can have had, so that no later commit passes as reviewed.
+	// Assume the oldest possible base. A newer one could make commits count as reviewed that the plan did not have.
 	tip, err := in.tipOf(ctx, a.Env)
 	if err == nil {
 		a.Base, err = client.Clone.MergeBase(ctx, tip, a.Head)
@@ -220,7 +220,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 		env = cmp.Or(env, waiting[0].Env)
 	}
 	var after time.Time
-	if len(waiting) == 0 { // then the search can only explain why the approval would not count
+	if len(waiting) == 0 { // only the text of the refusal depends on the search, so limit it
 		after = in.earliestMerge(ctx)
 	}
 	since, err := in.commitsSinceMerge(ctx, snap, env, number, after)
@@ -283,7 +283,7 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 		}
 	}
 	oldest := after
-	if change.MergeCommit != "" { // a fast-forward can be to a commit of any age
+	if change.MergeCommit != "" { // after a fast-forward, the merge commit can have any date
 		oldest = time.Time{}
 	}
 	line, err := repository.MainlineOf(in.Client, snap, env, in.Project).Recent(ctx, tip, oldest)

@@ -118,7 +118,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	own := *st
 	target := line[at].SHA
 	own.DefaultEnv = env.Name
-	if repository.Older(line, target, records.Attempted()) { // only that commit can still be applied
+	if repository.Older(line, target, records.Attempted()) { // a newer apply has started, so older commits cannot apply
 		target = records.Attempted()
 	}
 	t, err := applying.GreenTarget(ctx, &own, applying.ApplyInput{Client: in.Client, Branch: branch, Env: env.Name, Project: in.Project, Commit: target})
@@ -135,7 +135,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
 	scope.Span = scope.WithMerges(slices.DeleteFunc(scope.MergeCommits(), newer), scope.Records)
 	doc := in.Document
-	if doc == nil || !doc.Verify() || !guards.BindsDocument(doc, a.Digest) { // of another plan
+	if doc == nil || !doc.Verify() || !guards.BindsDocument(doc, a.Digest) { // the document is missing or is another plan's
 		doc = guards.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
 	}
 	return history.ReviewRule(ctx, in.Client, scope, a.Gate, doc)

@@ -31,8 +31,8 @@ func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot,
 	return &p
 }
 
-// checkSignable refuses to sign a digest or sources that were filled in from the ledger, because signatures exist to
-// distrust its writers. The gate of a green commit needs no sources: its op already names the code.
+// checkSignable refuses to sign a digest or sources that were taken from the ledger and not from the approver. Anyone
+// who can push could have forged them. The gate of a commit needs no sources, because its name has the commit.
 func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) error {
 	a := p.approval
 	_, _, ofPull := project.PullOf(a.Op)

@@ -65,7 +65,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
 	f.SignedWith = func(r gate.Record) string { return guards.VerifySignature(r, t.projectName) }
 	if len(q.Rule.Central) > 0 {
-		f.Confirmed = func(r gate.Record) bool { return r.Origin == gate.OriginForge } // only the server can verify its seal
+		f.Confirmed = func(r gate.Record) bool { return r.Origin == gate.OriginForge } // seals cannot be checked here
 	}
 	if t.policy.ReviewRules {
 		f.Approvers.Review = rule
@@ -127,7 +127,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	for _, r := range v.Counted {
 		all = append(all, gate.Endorsement{Record: r})
 	}
-	// An author of the change may have approved the unreviewed code of someone else.
+	// Also list the authors whose approval counted as the review of someone else's code, though not towards the quorum.
 	authors := lists.Among(lists.Without(v.Reviewers, gate.Names(v.Counted)), t.record.ApprovedBy)
 	for _, r := range t.gates[q.Op].approvals[q.Digest.Hex()] {
 		if r.Gate == q.Gate && r.Waives == "" && slices.Contains(authors, r.ResolvedBy) {
@@ -136,7 +136,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 	}
 	for _, r := range append(all, v.Endorsed...) {
 		if member := r.Need.Member; isPart(t.record) && member != "" && member != project.RulesMember && !slices.Contains(t.members, member) {
-			continue // the apply of that member lists it
+			continue // listed with the partial apply that finished that root
 		}
 		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: guards.VerifySignature(r.Record, t.projectName), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
 		if project.IsHotfixGate(r.Gate) {

@@ -88,7 +88,8 @@ func (t *tracer) checkReleasedRoots(roots changelog.Roots, plans []approvedPlan,
 	return t.checkUngatedRelease(merges)
 }
 
-// whyUncovered returns the gap of a root with a change that no valid plan has, or "". beside reports that the run has other roots.
+// whyUncovered says why a root has a change that no validly approved plan has, or returns "". beside is true if the run
+// has other roots too.
 func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside bool) (gapCode, message string) {
 	var code gate.Code
 	var why string
@@ -108,13 +109,14 @@ func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside 
 		}
 	}
 	_, _, ofPull := project.PullOf(root.Op)
-	// An interrupted run also lists the dependent roots that would have waited for a further approval.
+	// An interrupted run also lists dependent roots that it never started, and that would have needed a further
+	// approval.
 	mayBeHeld := beside && root.Outcome == record.OutcomeUnknown && len(t.approvals) > 0
 	switch {
 	case approved && len(left) == 0:
 		return "", ""
 	case why != "":
-	case !ofPull && (len(left) == 0 || mayBeHeld): // a check of a root without changes needs no approval
+	case !ofPull && (len(left) == 0 || mayBeHeld): // it changed nothing, or may never have started
 		return "", ""
 	case len(left) > 0:
 		why = "no approved plan has the change " + left[0].Action + " " + left[0].Address
@@ -124,8 +126,8 @@ func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside 
 	return cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why)
 }
 
-// without returns those of a root's changes that the plan does not have. It returns nil if the plan could not show the
-// root, because a later plan decided its changes then.
+// without returns those of a root's changes that the approved plan lacks. It returns nil if the root could not be
+// planned at that time, because a later plan then decided its changes.
 func (p approvedPlan) without(root string, changes []changelog.Resource) []changelog.Resource {
 	if !cover.Shows(p.doc, root) {
 		return nil
@@ -250,7 +252,7 @@ type opAt struct{ op, commit string }
 func (t *tracer) gateOps() (ops []opAt, _ error) {
 	if t.record.Via != record.ViaRelease {
 		commits := t.applied()
-		if len(commits) == 0 { // a correction
+		if len(commits) == 0 { // a drift correction applies no new commit
 			commits = []string{t.record.Commit}
 		}
 		for _, commit := range commits {
@@ -296,7 +298,7 @@ func (t *tracer) timeOf(file gateFile, g record.Gate) string {
 	return at
 }
 
-// usedByRelease reports whether an approval is older than a release that had finished before the run.
+// usedByRelease reports whether an approval of a release is older than the previous release, which therefore used it.
 func (t *tracer) usedByRelease(g record.Gate, line gate.Record) bool {
 	return !project.OfChange(g.Op) && slices.ContainsFunc(t.traced, func(r record.Apply) bool {
 		return r.Commit == t.record.Base && r.Via == record.ViaRelease && line.Timestamp < r.Timestamp

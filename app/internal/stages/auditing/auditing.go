@@ -333,7 +333,7 @@ func (e *environment) readParts() ([]record.Apply, error) {
 	if err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(paths, func(a, b string) int { return len(a) - len(b) }) // 10 follows 9
+	slices.SortStableFunc(paths, func(a, b string) int { return len(a) - len(b) }) // so that 10 comes after 9
 	return e.readRecords(paths)
 }
 
@@ -355,7 +355,7 @@ func (e *environment) readRecords(paths []string) (applies []record.Apply, err e
 		}
 		r, err := record.ParseApply(data)
 		if err == nil {
-			r.Ahead = nil // only the newest copy is updated
+			r.Ahead = nil // clear the fields in which the two copies may differ
 			r.Void = false
 			data = r.JSON()
 		}

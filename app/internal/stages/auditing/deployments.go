@@ -91,7 +91,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 		return nil
 	}
 	rules := t.current.Commit
-	if trusted, _ := t.client.Clone.IsAncestor(ctx, d.Rules, rules); trusted { // a rewrite may have lost it
+	if trusted, _ := t.client.Clone.IsAncestor(ctx, d.Rules, rules); trusted { // a force push may have removed d.Rules
 		rules = d.Rules
 	}
 	t.policy, err = t.policyOf(ctx, record.Apply{Commit: rules, Base: rules})

@@ -15,8 +15,8 @@ type Freeze struct {
 	record.FreezeAct
 }
 
-// listFreezes lists the environment's freezes and unfreezes. It reads every version of the holds file, because each
-// keeps only the newest.
+// listFreezes lists the environment's freezes and unfreezes. It reads every version of their ledger file, because each
+// version keeps only the newest.
 func (e *environment) listFreezes(ctx context.Context) error {
 	path := record.HoldsPath(e.prefix, e.name)
 	if _, found, err := e.snap.Read(path); err != nil || !found {
@@ -37,7 +37,7 @@ func (e *environment) listFreezes(ctx context.Context) error {
 			e.gap("", codeUnreadable, path+" at "+c.SHA+": "+err.Error())
 		}
 		for _, act := range holds.Acts {
-			act.KeepsRoots = false // a comment that is read late can change it
+			act.KeepsRoots = false // this field can differ between copies of one act
 			if key := fmt.Sprint(act); !seen[key] {
 				seen[key], e.report.Freezes = true, append(e.report.Freezes, Freeze{Env: e.name, Project: e.projectName, FreezeAct: act})
 			}

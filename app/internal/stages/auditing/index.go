@@ -58,7 +58,8 @@ type catalog struct {
 }
 
 // envIndex is the index of one environment of one workspace project. The records of its recent commits may still
-// change. Older commits are closed: if one of their records changes, the index is built again.
+// change. Older commits are "closed", which means assumed final. If a record of one does change, the index is built
+// again.
 type envIndex struct {
 	Name     string   `json:"name"`
 	Project  string   `json:"member,omitempty"`
@@ -67,10 +68,10 @@ type envIndex struct {
 	Renames []string `json:"renames,omitempty"`
 	Recent  []string `json:"recent,omitempty"`
 	Latest  volume   `json:"latest"`
-	// ClosedAt is when the newest closed commit got its first record.
+	// ClosedAt is when the newest commit in Closed got its first ledger record.
 	ClosedAt string   `json:"closedAt,omitempty"`
 	Closed   []volume `json:"closed,omitempty"` // oldest first
-	// Roots has, by root, the name of the part that summarises its closed changes.
+	// Roots has, by root, the name of the part that summarises its changes in Closed.
 	Roots map[string]string `json:"roots,omitempty"`
 }
 

@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// recentCommits is how many commits stay open to changes. Once there are twice as many, the older ones are closed.
+	// recentCommits is how many of the newest commits the index can update in place. Once there are twice as many, the
+	// older half is moved to a volume that is never updated.
 	recentCommits = 16
-	// A closed volume takes no more commits once it has this many changelog lines or resource changes.
+	// A full volume takes no more commits. It is full at this many changelog lines or resource changes.
 	volumeLines   = 128
 	volumeChanges = 4096
 )
@@ -74,7 +75,7 @@ func startsIn(log changelog.Env) map[string]string {
 	return starts
 }
 
-// inOrder sorts commits by their start.
+// inOrder sorts commits by their times in starts, the result of startsIn.
 func inOrder(commits []string, starts map[string]string) []string {
 	slices.SortFunc(commits, func(a, b string) int { return cmp.Or(cmp.Compare(starts[a], starts[b]), cmp.Compare(a, b)) })
 	return commits
@@ -137,7 +138,7 @@ func startedChanges(projectName, root string, run record.Changes, planned []reco
 	return started
 }
 
-// fill adds to an environment's index the changes of its open commits, which are oldest first.
+// fill adds to an environment's index the changes of its recent commits, which open lists oldest first.
 func (x *Index) fill(ctx context.Context, env *envIndex, log changelog.Env, open []string) error {
 	byCommit := contentsByCommit(log)
 	if len(open) >= 2*recentCommits {
@@ -187,7 +188,7 @@ func (x *Index) closeCommits(ctx context.Context, env *envIndex, commits []strin
 	return nil
 }
 
-// reopenLast removes the last closed volume, and returns what it had.
+// reopenLast removes the newest volume of env.Closed, and returns its contents so that more can be added.
 func (x *Index) reopenLast(ctx context.Context, env *envIndex) (c contents, _ error) {
 	if len(env.Closed) == 0 {
 		return c, nil

@@ -124,7 +124,7 @@ func commitOfFile(name string) string {
 	return commit
 }
 
-// carriedWith returns the earlier merges that the runs of some commits may have applied too. commits must be sorted.
+// carriedWith returns the older merges that the runs of some commits may have applied too. commits must be sorted.
 func (e *environment) carriedWith(commits []string) (below []string, _ error) {
 	seen := map[string]bool{}
 	for next := slices.Clone(commits); len(next) > 0; next = next[1:] {
@@ -151,7 +151,8 @@ func (e *environment) carriedWith(commits []string) (below []string, _ error) {
 	return below, nil
 }
 
-// accepts reports whether the closed volumes and the warnings stay true after some commits' records have changed.
+// accepts reports whether the index can be updated in place after some records have changed. It cannot if they concern
+// a commit in env.Closed, a rename, or a file that a warning names.
 func (env envIndex) accepts(log changelog.Env, starts map[string]string, touched, files []string) bool {
 	for _, commit := range touched {
 		closed := !slices.Contains(env.Recent, commit) && starts[commit] <= env.ClosedAt

@@ -37,7 +37,7 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 			}
 		}
 		roots := e.takeRepaired(i + 1)
-		replaced := len(r.Replace) > 0 && r.Status == record.RepairDone // a correction may find nothing to do
+		replaced := len(r.Replace) > 0 && r.Status == record.RepairDone // a drift repair may change nothing
 		if len(r.Passed) == 0 && (replaced || len(roots) > 0 || r.Replaced || r.Status == record.RepairRunning) {
 			e.gap("", string(gate.CodeNotApproved), fmt.Sprintf("repair %d started without an approval", r.Number))
 		}

@@ -46,7 +46,8 @@ func (e *environment) listRewrites() (rewrites, error) {
 	return own, nil
 }
 
-// lose lists an apply that is no longer on the branch under the next rewrite, and reports whether there is one.
+// lose handles an apply whose commit is no longer on the branch. It adds it to Untraced of the first rewrite after it,
+// and reports whether there is such a rewrite.
 func (all rewrites) lose(r record.Apply) bool {
 	i := slices.IndexFunc(all, func(rewrite Rewrite) bool { return rewrite.Timestamp >= r.Timestamp })
 	if i >= 0 && !slices.Contains(all[i].Untraced, r.Commit) {
@@ -55,7 +56,7 @@ func (all rewrites) lose(r record.Apply) bool {
 	return i >= 0
 }
 
-// startAt reports whether a history started again from a commit.
+// startAt reports whether the environment's history started again from base after one of the rewrites.
 func (all rewrites) startAt(base string) bool {
 	return slices.ContainsFunc(all, func(r Rewrite) bool { return r.Base == base })
 }

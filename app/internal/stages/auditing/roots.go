@@ -20,8 +20,8 @@ import (
 
 func isPart(r record.Apply) bool { return len(r.Behind)+len(r.Members) > 0 }
 
-// byRoot reports whether roots advanced separately. The setting at the branch's tip decided that, so the records count
-// as well as the applied commit's declaration.
+// byRoot reports whether the apply ran each root separately. That was decided by the branch's tip at the time, so the
+// applied commit's declaration is not enough: partial records also show it.
 func (t *tracer) byRoot() bool {
 	r := t.record
 	if r.Correction > 0 || r.Via == record.ViaGate || r.Via == record.ViaRelease {
@@ -143,7 +143,7 @@ func (t *tracer) cover(approved []cover.Merge, plan cover.Side, merges []record.
 	}
 	quorum, err := t.quorumFor(t.votes, applygates.MembersOf(plan.Doc), merges)
 	apply := rootstate.Apply{Range: t.span(merges).Range, ByRoot: t.byRoot(), Quorum: quorum}
-	apply.Unfinished = t.record.Commit // the ledger has only the last attempt
+	apply.Unfinished = t.record.Commit // assume an earlier attempt: the ledger keeps only the last
 	return apply.Cover(approved, plan, nil).Members, err
 }
 
@@ -158,7 +158,7 @@ func (e *environment) advance(part record.Apply) {
 func (e *environment) checkAhead(parts []record.Apply) {
 	env, err := repository.ReadDeployed(e.snap, e.prefix, e.name)
 	if err != nil {
-		return // reported with the record
+		return // the check of that record reports the error
 	}
 	roots := env.Commits()
 	for _, name := range slices.Sorted(maps.Keys(roots.Ahead)) {

@@ -11,7 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// loggedRun is a run's record of its changes. left has the roots that no apply or repair has accounted for yet.
+// loggedRun is the ledger's record of what one run changed. left has the roots that the audit has not yet matched to an
+// apply or a repair.
 type loggedRun struct {
 	record.Changes
 
@@ -52,8 +53,8 @@ func causeOf(r record.Apply) string {
 	return ""
 }
 
-// takeApplied returns what the run behind an apply record changed, or nil if the ledger does not say. A record
-// does not name its run, so that is the newest one that had started and fits its plan.
+// takeApplied returns what the run behind an apply record changed, or nil if the ledger does not say. The record does
+// not name its run, so this picks the newest one that started before it and matches its plan.
 func (e *environment) takeApplied(r record.Apply) (changelog.Roots, error) {
 	if r.Via == record.ViaNothing {
 		return changelog.Roots{}, nil
@@ -78,7 +79,8 @@ func (e *environment) takeApplied(r record.Apply) (changelog.Roots, error) {
 	if plan.Doc == nil || e.logsRunsAt(r.Timestamp) {
 		return nil, nil
 	}
-	// The plan lacks later rounds and outputs, so an empty one does not show that nothing changed.
+	// Old ledgers record no changes, so use the plan. An empty plan proves nothing, because it omits rounds and
+	// outputs.
 	if roots := plannedChanges(r, plan.Doc, nil); len(roots) > 0 {
 		return changelog.RootsOf(roots), nil
 	}

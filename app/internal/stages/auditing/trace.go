@@ -99,7 +99,7 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (guards.Poli
 	envs := slices.Concat(d.Envs(e.name), e.current.Envs(e.name), []project.Env{{Name: e.name, Gate: project.DefaultGate}})
 	p := guards.PolicyOf(d, envs[slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == e.name })])
 	m, err := repository.ReadMerge(e.snap, e.prefix, e.name, tip)
-	held := []string{r.Base} // where merges are not recorded
+	held := []string{r.Base} // without a merge record, the base's settings still hold
 	if err == nil && m != nil {
 		held = m.HeldRules
 	}
@@ -125,7 +125,7 @@ func (t *tracer) check() error {
 		return err
 	}
 	switch r := t.record; {
-	case r.Via == record.ViaNothing: // an earlier attempt may have applied the merges
+	case r.Via == record.ViaNothing: // check the merges anyway: an earlier attempt may have applied them
 		_, err = t.checkMerges(merges)
 	case r.Via == record.ViaMerges:
 		err = t.checkCoverage(merges, gated)
@@ -250,7 +250,7 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 	return gated, nil
 }
 
-// checkEarlierGate verifies an approval at the gate of an overtaken commit, for the coverage test.
+// checkEarlierGate verifies an approval at the gate of an older commit in the range, and adds its plan to t.earlier.
 func (t *tracer) checkEarlierGate(g record.Gate, commit string, merges []record.Merge) error {
 	merges = slices.DeleteFunc(slices.Clone(merges), func(m record.Merge) bool { return t.index[m.Commit] < t.index[commit] })
 	q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(g.Op, g.Gate)}
@@ -275,7 +275,7 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 	return t.decide(q, gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: covers}}, rule)
 }
 
-// addEarlier adds the plan of a commit's open gate to the coverage test.
+// addEarlier adds the plan of a commit's open gate to t.earlier, for checkCoverage.
 func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	t.count(q, v)
 	side, err := guards.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
@@ -289,7 +289,7 @@ func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 // inferGates finds the gates that an apply's record may not name: those that an earlier attempt passed, and all of them
 // in the oldest records.
 func (t *tracer) inferGates() ([]record.Gate, error) {
-	if t.record.Correction > 0 || t.byRoot() { // it has one attempt's plan and gates
+	if t.record.Correction > 0 || t.byRoot() { // such a record names all its gates
 		return nil, nil
 	}
 	var gates []record.Gate
@@ -324,7 +324,7 @@ func (t *tracer) inferGates() ([]record.Gate, error) {
 	return gates, nil
 }
 
-// checkMerge verifies the approval of a merge, and returns it for the coverage test.
+// checkMerge verifies the approval of a merge, and returns its plan for checkCoverage.
 func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	q, facts := history.MergeQuery(t.policy, m)
 	v, err := t.decide(q, facts, excluding(m.Authors))
@@ -379,14 +379,14 @@ func (t *tracer) checkDocument() error {
 }
 
 // checkCoverage checks again that approved plans covered the apply's plan. Members that passed a later gate are exempt.
-// So are those without a plan yet, which later passed one or had no changes.
+// So are those that could not be planned at first, because they later passed a gate or had no changes.
 func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) error {
 	plan, err := guards.ApprovedSide(t.snap, t.prefix, t.record.Digest, t.record.Sources)
 	if err != nil {
 		return err
 	}
 	if plan.Doc == nil && t.byRoot() && slices.ContainsFunc(t.earlier, func(m cover.Merge) bool { return m.Doc == nil && digest.Same(m.Digest, t.record.Digest) }) {
-		return nil // its own digest was approved, and a plan that shows a secret is not stored
+		return nil // the plan showed a secret, and was approved by its digest
 	}
 	if plan.Doc == nil {
 		t.fail(codeMissing, "the applied plan "+t.record.Digest.String()+" is not on the ledger, or was edited")
@@ -396,7 +396,7 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 	if err != nil {
 		return err
 	}
-	if t.record.Sources == "" { // an earlier version did not record them
+	if t.record.Sources == "" { // older versions of chant recorded no sources
 		plan.Sources = map[string]string{}
 		for _, m := range slices.Backward(approved) {
 			plan.Sources = plan.WithSources(m.Sources).Sources

@@ -46,7 +46,7 @@ func newAuditLog(d *Deployment) *auditLog {
 	return &auditLog{d: d, token: d.session.NewID(), started: gate.Timestamp(d.session.Now()), passed: map[stepref.Ref][]record.DeployedGate{}}
 }
 
-// pass notes a gate in front of a step, if an approval has opened it.
+// pass records that an approval has opened a gate in front of a step. It ignores a closed gate.
 func (l *auditLog) pass(step stepref.Ref, answer guards.GateAnswer) {
 	g := guards.Passed(answer)
 	if g == nil {
@@ -83,8 +83,8 @@ func changesOf(t *executor.Task) (all []record.ResourceChange) {
 func (l *auditLog) end(step stepref.Ref, state *run.MemberState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// An empty plan counts as deployed only if it passed a gate. Code that has neither run nor been approved still needs
-	// its approvers in the next deployment.
+	// An empty plan counts as deployed only if it passed a gate. Otherwise its code has been neither run nor approved,
+	// and the next deployment must still ask for that approval.
 	reached := state.Status == run.Applied || state.Status == run.NoChanges && len(l.passed[step]) > 0
 	if reached && !step.IsGate() {
 		l.deployed = append(l.deployed, step.Member())
@@ -157,7 +157,7 @@ func (l *auditLog) stepRecords(snap *ledger.Snapshot, prefix string) ([]ledger.F
 			env.StartByHand(s.ref.Member(), in.Commit, s.outcome == record.OutcomeApplied)
 		}
 		for _, member := range l.unchanged {
-			if len(env.States.Steps[member].Started) > 0 { // what it has left behind must not be pruned later
+			if len(env.States.Steps[member].Started) > 0 { // so that its leftovers are not pruned later
 				env.StartByHand(member, in.Commit, true)
 			}
 		}

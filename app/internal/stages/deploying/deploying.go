@@ -1,7 +1,7 @@
 // Package deploying implements fan-out, run, pr-env and Ops, which plan each step when they reach it.
 //
-// A gate that comes before any plan binds the definitions and sources of its components. With only their
-// names, one approval would deploy every later version. Rollback phases do not run under a wave gate,
+// At a gate that comes before any plan, the approval is of the components' definitions and source files. If it named
+// only the components, one approval would deploy every later version. Rollback phases do not run under a wave gate,
 // because nobody has approved their plans.
 package deploying
 

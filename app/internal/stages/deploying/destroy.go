@@ -53,7 +53,7 @@ type teardown struct {
 	lease  *lease.Lease
 	states map[string][]deployedState // by component
 	made   map[[2]string]*Deployment  // by head and base
-	apart  []project.Root             // declared now
+	apart  []project.Root             // the declared roots, whose states must not be touched
 	result PullEnvEnd
 }
 
@@ -164,7 +164,7 @@ func (e *teardown) order(ctx context.Context, deployed []pullenv.Entry) (order [
 		e.states[entry.Component] = append(e.states[entry.Component], state)
 		dependsOn[entry.Component] = append(dependsOn[entry.Component], deps...)
 	}
-	for _, states := range e.states { // other states identify the step of one that failed to load
+	for _, states := range e.states { // if a state failed to load, take its step from one that did
 		known := slices.IndexFunc(states, func(s deployedState) bool { return s.unopened == "" })
 		for i := range states {
 			if states[i].unopened != "" && known >= 0 {

@@ -46,7 +46,7 @@ func (r *rollout) emitWaveDone(w rolloutWave) {
 			ends = append(ends, result.Status)
 		}
 	}
-	if len(ends) < len(w.due) { // its gate is closed
+	if len(ends) < len(w.due) { // some components never started, so a gate is closed
 		ends = append(ends, fanout.Gated)
 	}
 	r.emit(run.Event{Type: "wave-done", Wave: w.number, Status: eventOf(worst(ends))})

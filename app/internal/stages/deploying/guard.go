@@ -94,7 +94,7 @@ func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
 	if err != nil || answer.Approved {
 		return answer.Approved, err
 	}
-	if t.IsRollback() { // no later run resumes it
+	if t.IsRollback() { // a rollback cannot wait for an approval: no run resumes it
 		return false, repository.Refusef("%s was not rolled back: %s", t.Member(), answer.Reason)
 	}
 	if j.closed.CompareAndSwap(nil, &answer) && j.in.Show != nil {

@@ -22,19 +22,20 @@ import (
 // job is the steps of one component, or of one group, on their way through the executor.
 type job struct {
 	*Deployment
-	source digest.Digest // of the component
+	source digest.Digest // the hash of the component's definition and files
 	// planned has the plans that were made beforehand. If it is nil, each step is planned when
 	// it starts.
 	planned *planning.PlanSet
-	// passed returns the gate of the fan-out or of its wave, if one had to open.
+	// passed returns the question to check again: the gate of the fan-out or of its wave that let this job start, if
+	// any.
 	passed func(guards.ManualGates) guards.Question
-	opened guards.GateAnswer // its answer
+	opened guards.GateAnswer // the answer with which that gate opened
 	save   func() error
 
 	answers map[int]guards.GateAnswer // by index of the gate
 	closed  atomic.Pointer[guards.GateAnswer]
 	applied atomic.Bool // a plan with changes was started
-	halted  bool        // the approval at passed is no longer valid
+	halted  bool        // set once that gate's approval is no longer valid
 }
 
 // finished is a step after the executor returned.

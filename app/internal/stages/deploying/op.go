@@ -58,7 +58,7 @@ type OpHost struct {
 	PlanStacks func(ctx context.Context, st *stage.Stage, d *project.Declaration, projectName, env string) (*planning.PlanSet, error)
 	// ReadFile reads a file of the working tree, where other tools leave their plans.
 	ReadFile func(name string) ([]byte, error)
-	// Show presents a change set when it is composed, or when a gate binds a single plan.
+	// Show presents a change set when it is composed, or when a gate asks to approve a single plan.
 	Show func(doc *changeset.Document)
 }
 
@@ -70,8 +70,8 @@ type OpResult struct {
 	ChangeSets map[string]*changeset.Document
 	// Applied and NotApplied divide the members that have changes.
 	Applied, NotApplied []string
-	// Gate is the closed gate, of the Op or of a root's component. Waiting and Shown are what
-	// a gate of the Op binds.
+	// Gate is the closed gate, of the Op or of a root's component. Waiting and Shown are the plan to approve at a gate
+	// of the Op.
 	Gate    *guards.GateAnswer
 	Waiting *changeset.Document
 	Shown   guards.Shown
@@ -101,7 +101,7 @@ type opStep struct {
 	evidence *terraform.Evidence
 	nothing  bool
 
-	document *changeset.Document // that a step composed or a gate binds
+	document *changeset.Document // the change set that this step composed, or asks to approve
 	answer   guards.GateAnswer
 }
 
@@ -168,7 +168,7 @@ func (r *opRun) execute(ctx context.Context) error {
 	config := run.Config{Waves: [][]string{{r.op.Name}}, Positions: map[string]project.Position{}}
 	tasks, members := map[string]*executor.Task{}, map[string]string{}
 	for i, at := range r.op.Component.Positions() {
-		s, name := r.steps[i], "@"+strconv.Itoa(i) // no root has such a name
+		s, name := r.steps[i], "@"+strconv.Itoa(i) // "@" keeps it apart from the names of roots
 		if s.job != nil {
 			name = s.Member
 		}

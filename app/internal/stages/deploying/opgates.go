@@ -61,7 +61,7 @@ func (r *opRun) roots() map[string][]string {
 // ask decides a gate of the Op. One whose plans change nothing is open.
 func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	s := r.steps[index]
-	// Without Side.Code, an approval never covers a plan of other sources.
+	// Leave Side.Code unset, so that an approval covers only a plan with exactly the same sources.
 	side, nothing, holes := cover.Side{Sources: map[string]string{}, Evidence: map[string]*terraform.Evidence{}}, map[string]bool{}, map[string][]string{}
 	due := false
 	for _, i := range r.op.Parts(index) {
@@ -119,9 +119,8 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	return answer.Approved, nil
 }
 
-// useApprovals ends the approvals under which a root applied or the run completed. An Op's
-// name does not change with the commit, so they would otherwise open the gate whenever the same plan
-// comes back.
+// useApprovals revokes the approvals under which a root applied or the run completed. An Op's gates are the same for
+// every commit, so an old approval would otherwise open them whenever the same plan came back.
 func (r *opRun) useApprovals(ctx context.Context) error {
 	for i, s := range r.steps {
 		appliedUnder := func(other *opStep) bool {

@@ -69,7 +69,7 @@ func (r *opRun) planStacks(ctx context.Context, s *opStep) error {
 	if err != nil {
 		return err
 	}
-	// A lifecycle plan hides sensitive values. The digest of the steps' own plans covers them.
+	// The JSON hides sensitive values, so add the digest of the steps' own plans, which changes with those values.
 	return r.adapt(s, text, cover.SourcesHash(set.Sources)+" "+set.Document.Digest.String())
 }
 
@@ -126,7 +126,7 @@ func (r *opRun) planned(s *opStep, part changeset.Part, source string, nothing b
 	return err
 }
 
-// compose joins the plans that a step composes or binds, and shows them.
+// compose joins the plans that a step combines or asks to approve, and shows them.
 func (r *opRun) compose(index int) error {
 	var parts []changeset.Part
 	for _, i := range r.op.Parts(index) {

@@ -42,9 +42,9 @@ type rollout struct {
 
 	composed [][]string                 // the waves, each group as one
 	refused  map[string]compose.Refusal // fallback reasons
-	// passed returns the gate that let the current wave start. It is nil if there is none.
+	// passed returns the question of the gate that let the current wave start. It is nil if there was no gate.
 	passed func(guards.ManualGates) guards.Question
-	opened guards.GateAnswer // its answer
+	opened guards.GateAnswer // the answer with which that gate opened
 
 	mu        sync.Mutex // guards the fields below and the run
 	result    executor.Rollout
@@ -143,7 +143,7 @@ func (r *rollout) run(ctx context.Context, w rolloutWave, planned *planning.Plan
 	}
 	var errs parallel.Errors
 	parallel.Each(r.applier.Parallel(), jobs, func(start func() error) {
-		if executor.Interrupted(ctx) == nil { // else it is left for the next run
+		if executor.Interrupted(ctx) == nil { // after an interrupt, leave the job to the next run
 			errs.Add(start())
 		}
 	})
@@ -208,7 +208,7 @@ func (r *rollout) complete(ctx context.Context, result executor.ComponentResult,
 	r.mu.Lock()
 	for _, s := range steps {
 		r.session.RemoveWorktree(s.Step().RootOf())
-		if result.OK && !s.IsGate() { // only the last plan of a root counts
+		if result.OK && !s.IsGate() { // replace the task of any earlier plan of this root
 			r.succeeded = append(slices.DeleteFunc(r.succeeded, func(t *executor.Task) bool { return t.Member() == s.Member() }), s.Task)
 		}
 	}

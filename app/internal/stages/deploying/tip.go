@@ -24,10 +24,11 @@ type trustedTip struct {
 	stricter    applygates.Stricter
 }
 
-// FollowRules makes the rules at the tip of a remote branch hold beside those that a deployment started with.
+// FollowRules makes a deployment also obey the approval rules at the tip of a remote branch, as they change.
 func FollowRules(d *Deployment, branch string) { d.tip.branch = branch }
 
-// readTip fetches that branch. A failure to fetch is a warning, because a deployment may run without a remote.
+// readTip fetches the branch that FollowRules named. A failed fetch is only a warning, because a deployment may run
+// without a remote.
 func (d *Deployment) readTip(ctx context.Context) error {
 	tip := &d.tip
 	client := d.in.Client

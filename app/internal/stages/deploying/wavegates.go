@@ -71,7 +71,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 
 // endWave stores a wave's result.
 func (r *rollout) endWave(wave fanout.Wave, due []string) {
-	if len(r.in.Run.Due(due)) > 0 { // a revocation has halted it
+	if len(r.in.Run.Due(due)) > 0 { // components are left only if a revocation halted the wave
 		wave.Status = fanout.WaveGated
 	}
 	for _, result := range r.result.Results {

@@ -146,8 +146,8 @@ func (in Input) endNeedless(ctx context.Context, st *stage.Stage, result Result,
 	return warning, nil
 }
 
-// endCorrection records the open correction, if there is one, as having nothing to apply. The lease
-// keeps that record from displacing the one that a running correction is about to write.
+// endCorrection records the open correction, if there is one, as having nothing to apply. It takes the lease, so that
+// it cannot overwrite the record of a correction that is running.
 func (in Input) endCorrection(ctx context.Context, st *stage.Stage, p progress) error {
 	end := func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		return applying.CorrectionFiles(snap, in.Project, record.Apply{
@@ -174,7 +174,8 @@ type progress struct {
 	roots            record.Roots
 	started, attempt string // commit and token of the last attempt
 	corrections      int
-	// settled reports that the last attempt recorded how far each member got, and stopped has those that it did not finish.
+	// settled is set if the last attempt ended by recording how far each member got. stopped has those that it did not
+	// finish.
 	settled bool
 	stopped map[string]record.Stop
 }

@@ -82,7 +82,7 @@ func (in Input) endRequests(ctx context.Context, st *stage.Stage, numbers []int)
 		for _, r := range open {
 			if slices.Contains(numbers, r.Number) {
 				r.InSync = true
-				r.Seen = "" // makes it due
+				r.Seen = "" // so that the next job sees the request as changed
 				files = append(files, ledger.File{Path: record.RepairPath(prefix, r.Number), Content: r.JSON()})
 			}
 		}

@@ -140,14 +140,14 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 		for _, ref := range stepref.Members(c) {
 			name := ref.Member()
 			members++
-			// A command cannot drift. It is due only if a correction of its commit has left it to do.
+			// A command cannot drift. Plan it only if a correction of this commit stopped before the command succeeded.
 			if started := s.stopped[name].Started; ref.Step().IsCommand() && (started == "" || started == s.roots.At(name)) {
 				if started == commit {
 					due = append(due, name)
 				}
 				continue
 			}
-			// A removed member's state may belong to another one by now.
+			// Skip a member that is no longer declared, because its state may belong to another one by now.
 			if declared[name] = c.Name; s.roots.At(name) == commit && s.current[name] != "" && s.unsettled(name) == "" {
 				due, s.upstreams[name] = append(due, name), slices.Concat(c.Dependencies(), []string{c.Name})
 			}
@@ -159,7 +159,7 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 	return session.PlanOnly(ctx, due)
 }
 
-// unsettled returns why no commit describes a member, or "".
+// unsettled returns why a member may match none of the commits, as after a partial apply, or "".
 func (s *survey) unsettled(member string) string {
 	if started := s.stopped[member].Started; started != "" {
 		return "its apply of " + project.Short(started) + " started and did not finish"

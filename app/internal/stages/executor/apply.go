@@ -117,7 +117,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 		}
 		return sameEnd(unit, run.Outcome{NoChanges: true}), err
 	}
-	if !ex.Rounds { // nothing has checked this plan yet, and loading it requests the apply credentials
+	if !ex.Rounds { // check first: loading the plan requests the apply credentials
 		if err := ex.ready(ctx, unit); err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func (ex *Executor) apply(ctx context.Context, unit []string) (map[string]stepEn
 	}
 	var ends map[string]stepEnd
 	err := runctl.Retry(ctx, func() (err error) { ends, err = ex.applySaved(ctx, unit); return err })
-	if ex.Rounds && ctx.Err() != nil && errors.Is(err, ctx.Err()) { // the next server tries again
+	if ex.Rounds && ctx.Err() != nil && errors.Is(err, ctx.Err()) { // a shutdown: the step is retried after the restart
 		return nil, notStartedError{err}
 	}
 	return ends, err

@@ -48,17 +48,17 @@ type Executor struct {
 	Plan func(ctx context.Context, step stepref.Ref) (*planning.PlanSet, error)
 	// Save stores State. It is called before a step starts and after it ends.
 	Save func(ctx context.Context) error
-	// GatesOpen checks the gates in front of a step before it is planned. A closed gate holds the step.
+	// GatesOpen checks the gates in front of a step before it is planned. The step waits if one is closed.
 	GatesOpen func(ctx context.Context, step stepref.Ref) (bool, error)
 	// Admit is an extra check of each plan with changes, just before it is applied. An error fails the step. It may be nil.
 	Admit func(ctx context.Context, t *Task) error
 	// Approvers returns the people under whose approval some members apply. It may be nil.
 	Approvers func(members []string) []string
-	// Rounds is set if the caller plans held steps again, and retries after an error. Otherwise a step fails
-	// if its inputs have changed or cannot be read.
+	// Rounds is set if the caller plans waiting steps again, and retries after an error. Otherwise a step fails if its
+	// inputs have changed or cannot be read.
 	Rounds bool
-	// Uncovered collects the plans that a driver made again and that need a new approval. Their steps are
-	// held. If it is nil, they fail instead.
+	// Uncovered collects the plans that a driver made again and that need a new approval. Their steps then wait. If it
+	// is nil, they fail instead.
 	Uncovered map[string]*planning.Uncovered
 	// Memo and Token let another process recover an interrupted group.
 	Memo  recovery.Memo
@@ -106,7 +106,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	if cause, ok := errors.AsType[notStartedError](problem); ok {
 		return ex.takeBack(ctx, unit[0], cause.error)
 	}
-	// A group at a closed gate fails instead, because a held one would be planned again forever.
+	// A single step at a closed gate waits. A group fails instead, because it would be planned again forever.
 	if errors.Is(problem, errHalted) || errors.Is(problem, errGateClosed) && len(unit) == 1 {
 		return ex.update(ctx, func() (err error) {
 			for _, name := range unit {
@@ -126,7 +126,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	return ex.finish(ctx, unit, ends)
 }
 
-// takeBack returns a step that changed nothing to pending, or holds it if its gate has closed.
+// takeBack marks a step that changed nothing as pending again, or as waiting if its gate has closed.
 func (ex *Executor) takeBack(ctx context.Context, name string, cause error) error {
 	if errors.Is(cause, errGateClosed) {
 		return ex.update(ctx, func() error { return errors.Join(ex.State.NotStarted(name), ex.State.HoldBack(name, nil)) })
@@ -170,7 +170,7 @@ func (ex *Executor) gatesOpen(ctx context.Context, name string) (bool, error) {
 	return ex.GatesOpen(ctx, ex.Tasks[name].Ref)
 }
 
-// holdAtGate holds a step behind a closed gate. If the step is the gate itself, it is first marked as started, so that
+// holdAtGate makes a step wait at a closed gate. If the step is the gate itself, it is first marked as started, so that
 // the run's events show where it waits.
 func (ex *Executor) holdAtGate(name string) error {
 	if !ex.Tasks[name].IsGate() {

@@ -45,7 +45,7 @@ func (ex *Executor) ask(ctx context.Context, unit []string) error {
 		tasks[i] = ex.Tasks[name]
 	}
 	refusal, err := ex.guard(ctx, tasks)
-	err = cmp.Or(ctx.Err(), err) // a check that was cut short is no refusal
+	err = cmp.Or(ctx.Err(), err) // after a cancel, the guard's answer does not count
 	if err == nil && refusal.Effect == rootstate.Halt {
 		ex.State.Halt(refusal.Message)
 	}

@@ -80,7 +80,7 @@ func (ex *Executor) message(ctx context.Context, text string, fault error) strin
 	if fault == nil {
 		return text
 	}
-	if _, advice := report.SplitAdvice(text); len(advice) > 0 { // keep the fault out of the last line of advice
+	if _, advice := report.SplitAdvice(text); len(advice) > 0 { // do not append to a command in the advice
 		return text + "\n" + ex.Session.Words(ctx, fault)
 	}
 	return text + ": " + ex.Session.Words(ctx, fault)

@@ -28,7 +28,7 @@ func (e stepEnd) resources(t *Task) (all []record.ResourceChange) {
 			add(string(entry.Action), entry.Address, entry.Deposed, e.progress.ResultOf(entry))
 		}
 	}
-	if len(all) == 1 && !e.Unknown && e.progress.Rest == "" { // a kind with one write need not report its progress
+	if len(all) == 1 && !e.Unknown && e.progress.Rest == "" { // the only change must be the one that failed
 		all[0].Outcome = record.OutcomeFailed
 	}
 	return all

@@ -96,7 +96,7 @@ type WavePlan struct {
 	shown guards.Shown
 }
 
-// NewWavePlan returns what the gate of a wave binds.
+// NewWavePlan returns the plan that approvers are asked to approve at the gate of a wave.
 func NewWavePlan(set *planning.PlanSet) (*WavePlan, error) {
 	d, err := changeset.WaveDigest(set.Document.Members)
 	return &WavePlan{Document: set.Document, Digest: d, shown: guards.ShownOf(set.Side())}, err

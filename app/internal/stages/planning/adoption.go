@@ -67,7 +67,7 @@ func (p *planner) readStates(ctx context.Context, roots []string) ([]report.Root
 	for i, name := range roots {
 		root := p.in.Project.Roots[name]
 		backend := fmt.Sprintf("%q %q %q", root.Dir, root.BackendConfig, root.EnvVars)
-		first := !listed[backend] // the roots of one backend have the same list of workspaces
+		first := !listed[backend] // list the workspaces only once for each backend
 		listed[backend] = true
 		p.outputs.ofUnitDependencies(ctx, name) // read these first, because the reads below use the same worktrees
 		jobs = append(jobs, func() { rows[i] = p.readState(ctx, name, first) })

@@ -31,8 +31,8 @@ func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
 	return at, err
 }
 
-// LeaveOut skips the members that wait for another apply. Each gets a placeholder instead of a plan, which no approval
-// covers. Call it after setting Open and Applied.
+// LeaveOut skips the members in busy, which wait for another apply. Each gets a placeholder that no approval covers,
+// instead of a plan. Set in.Open and in.Applied before calling it.
 func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
 	open := guards.Locked{}
 	maps.Copy(open, in.Open)

@@ -133,7 +133,7 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 	var taken statecheck.Owners
 	named := map[string]*member{}
 	for _, m := range members {
-		if m.planned.RemovedAt != "" { // package statecheck compares the state of a removed root
+		if m.planned.RemovedAt != "" { // package statecheck checks removed roots
 			continue
 		}
 		m.knownState = cmp.Or(m.planned.Planned.State, m.knownState)

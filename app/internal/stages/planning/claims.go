@@ -65,7 +65,7 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 }
 
 func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
-	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // the kind is known, because it has listed resources
+	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // cannot fail: this kind has already listed resources
 	related := append([]string{kind.Name}, kind.AlsoDeployedBy...)
 	for _, p := range r.in.Checkout.Workspace.Projects {
 		for _, c := range p.Components {
@@ -148,7 +148,7 @@ func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]ki
 	if ownEntry {
 		identity[0].Member = at.Member()
 	}
-	if ownEntry || !sameKind { // another kind may need variables that the planned step's credentials lack
+	if ownEntry || !sameKind { // log in anew: it has other credentials, or needs other variables
 		done, err := r.logins().login(ctx, at.Member()+"-"+r.NewID(), identity)
 		defer done()
 		if err != nil {
@@ -183,7 +183,7 @@ func (r claimReader) aliases(ctx context.Context, step project.Step, target engi
 
 // namesFiles reports whether a field of the planned step, such as "manifest", determines its input files.
 func (r claimReader) namesFiles(step project.Step, field string) bool {
-	kind, _ := r.in.kinds.Of(step) // the kind is known, because it has listed resources
+	kind, _ := r.in.kinds.Of(step) // cannot fail: this kind has already listed resources
 	others := maps.Clone(r.own.Input)
 	delete(others, field)
 	repo := os.DirFS(r.own.Worktree)

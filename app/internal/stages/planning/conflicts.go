@@ -34,7 +34,7 @@ func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged 
 		switch invalid := repository.ForUser(err) != nil; {
 		case read, invalid && commit == merged:
 			return refusal
-		case err != nil && !invalid: // an invalid side is no error, because the other may correct it
+		case err != nil && !invalid: // ignore an invalid base or head: the merge result is valid
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string
 	}
 	defer release()
 	envs := checkout.Workspace.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv)
-	if len(envs) == 0 { // scan anyway, because the base branch may declare environments
+	if len(envs) == 0 { // the base may declare environments that this commit lacks
 		envs = []project.Env{{Name: st.DefaultEnv}}
 	}
 	for _, at := range (PullInput{}).wanted(envs, checkout.Workspace.Projects) {

@@ -15,7 +15,7 @@ func TestWhichConflictsFailAPlan(t *testing.T) {
 	t.Parallel()
 	owned := `{"name":"estate","schema":1,"minReader":"0.108.0","x-bot":{"envs":[` + devAndProd + `],"rules":[{"name":"o","codeOwners":{"file":"docs/OWNERS"}}]}}`
 	for name, tt := range map[string]struct {
-		file              string // both sides write it, unless they have their own
+		file              string // both branches write it, unless ours or later is set
 		base, ours, later stagetest.Layout
 		fails             bool
 	}{

@@ -94,7 +94,7 @@ func (d Declared) laterName(ctx context.Context, member string, before, after *s
 			before = at
 		}
 	}
-	return d.nameAfter(ctx, member, before.Checkout.Commit, after) // the member may have been absent from the commits in between
+	return d.nameAfter(ctx, member, before.Checkout.Commit, after) // the commits in between may lack it, so compare directly
 }
 
 // nameAfter returns the name that a member of an earlier commit has in the scan after.

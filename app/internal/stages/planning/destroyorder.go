@@ -43,7 +43,8 @@ func destroysOutOfOrder(all []destroyer) []string {
 		if len(first.destroys) == 0 {
 			continue
 		}
-		// After a replacement, dependents usually just take the new ID. So only a delete warns about unplanned ones.
+		// Warn about dependents that have no plan yet only after a delete. After a replacement, they usually just take
+		// the new ID.
 		deletes := slices.ContainsFunc(first.destroys, func(e changeset.Entry) bool { return e.Action == changeset.Delete })
 		var later []string
 		for _, d := range all {

@@ -69,8 +69,8 @@ func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[
 	return all, nil
 }
 
-// planPickedGroups plans the groups that due picks. If a component cannot be planned in its group, it adds that to in.Refused,
-// and forms the groups again without it.
+// planPickedGroups plans the groups for which due returns true. If a component cannot be planned in its group, it is
+// added to in.Refused, and the groups are formed again without it.
 func (p *planner) planPickedGroups(ctx context.Context, in compose.Input, planned map[string]*plannedGroup, due func(compose.Composition) []compose.Group) (compose.Composition, []*plannedGroup, error) {
 	for {
 		c, err := compose.Of(in)

@@ -98,7 +98,7 @@ func (inc *Incremental) CheckStates(ctx context.Context, components []string) er
 	scope := inc.session.Scope
 	for _, m := range inc.members(components) {
 		for _, twin := range scope.SameStateAs(m.name) {
-			if inc.session.in.instance == nil { // a pull request environment deploys only some roots, all in one workspace
+			if inc.session.in.instance == nil { // not in a pull request environment, which omits the twin
 				components = lists.Union(components, []string{scope.Claims[twin]})
 			}
 		}

@@ -18,8 +18,8 @@ import (
 )
 
 // planSelection plans the selected components with the current outputs. If a plan changes an output that a component
-// outside its group reads, that reader is taken out of its own group, and the groups are planned again. Finally each
-// such reader is planned with the new value if that is known, and is otherwise left until the apply.
+// outside its group reads, that reader is taken out of its own group, and the groups are planned again. Each such
+// reader is then planned with the new value if it is known. Otherwise the apply plans it later.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
 	p.readOutputs(ctx, selection.Order())
 	in := p.ComposeInput(selection)
@@ -118,8 +118,8 @@ func (p *planner) changedOutputs(members []*member) (map[string][]string, error)
 	return moves, nil
 }
 
-// makeHoles discards the plans that used an output which is about to change, so that the apply plans those members
-// later. If such a root failed to plan but is valid, its error becomes a warning, because the new value may fix it.
+// makeHoles discards the plans that used an output which is about to change. The apply plans those members later. If
+// one of them failed to plan but its code is valid, the error becomes a warning, because the new value may fix it.
 func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[report.UnknownInput]bool) {
 	for _, m := range members {
 		if !m.canPlanAgain() {

@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// moving is a driver whose plans move outputs, and that groups all but refused.
+// moving is a driver whose plans change the outputs in moves. It can plan any root in a group, except refused.
 type moving struct {
 	stagetest.Hostile
 	moves   map[string][]string // by member

@@ -95,7 +95,7 @@ func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, 
 		return nil, err
 	}
 	var u upstream.Values
-	if ref.Step().RootOf() == "" && !ref.IsRollback() { // an upstream output may say where the step deploys
+	if ref.Step().RootOf() == "" && !ref.IsRollback() { // its fields, such as the region, may come from upstream outputs
 		u = o.forStep(ctx, ref)
 	}
 	for _, read := range ref.OutputReads() {
@@ -151,7 +151,7 @@ func (o *Outputs) of(ctx context.Context, names ...string) upstream.Values {
 func (o *Outputs) forReads(ctx context.Context, ref stepref.Ref, sources []string) upstream.Values {
 	phases := slices.DeleteFunc(slices.Clone(sources), func(name string) bool { return !strings.HasPrefix(name, stepref.PhasePrefix) })
 	names := lists.Without(sources, phases)
-	if len(phases) > 0 { // a phase may pass on a secret that the component read
+	if len(phases) > 0 { // also read the upstreams whose secrets a phase's outputs may contain
 		names = lists.Union(names, o.paths.Unread([]string{ref.Component.Name}, nil))
 	}
 	u := o.of(ctx, names...)

@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// IsOverlaid reports whether a member was planned with outputs that its upstreams have yet to apply.
-// It has no saved plan, and an apply plans it again after them.
+// IsOverlaid reports whether a member was planned with the future outputs of upstreams that have yet to apply. It has
+// no saved plan; an apply plans it again after those upstreams.
 func IsOverlaid(m *PlannedMember) bool { return len(overlaidInputs(m)) > 0 }
 
 // Overlaid returns the members of a set for which IsOverlaid is true.
@@ -232,7 +232,7 @@ func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.R
 		m.rejected = false
 		m.planned = again.planned
 		p.fail(ctx, m, err)
-	case again.planned.Planned.Evidence != nil: // otherwise it still lacks another input, or an exclude block skips it
+	case again.planned.Planned.Evidence != nil: // nil if an input is missing, or the unit is excluded
 		bindOverlay(again.planned, names)
 		m.rejected = false
 		m.planned = again.planned

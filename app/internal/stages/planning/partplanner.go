@@ -27,8 +27,8 @@ type PartPlanner struct {
 	release   func()
 }
 
-// OpenParts checks out a pull request, to plan the part like and others with the same Basis. Call Close before removing
-// in.Dir.
+// OpenParts checks out a pull request. The result can plan like, and other parts with the same Basis. Call Close before
+// removing in.Dir.
 func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*PartPlanner, error) {
 	in.BaseTip = like.BaseTip
 	in.Env = like.Env

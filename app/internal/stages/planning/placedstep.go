@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// placedTarget returns the target of a step, with the credentials and run directory of the target like. missing lists the
-// step's fields that have no value.
+// placedTarget returns the target of a step of any commit. It copies the credentials and run directory from like.
+// missing lists the step's fields that have no value.
 func placedTarget(at scanning.PlacedStep, u upstream.Values, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	values, unresolved, err := u.Resolve(at.Step(), at.Env)
 	for _, read := range unresolved {

@@ -228,7 +228,7 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 		p.Progress("planning " + m.name)
 		err := p.planStep(ctx, m)
 		if err == nil && len(m.planned.Unknown) > 0 {
-			if err = p.hole(m); err == nil && p.in.Only == nil { // with Only, the apply's first plan has located the state
+			if err = p.hole(m); err == nil && p.in.Only == nil { // with Only, the first plan has located the state
 				err = p.locateState(ctx, m)
 			}
 		}

@@ -124,8 +124,8 @@ func (p *PlanSet) Nothing() map[string]bool {
 	return out
 }
 
-// NotRun reports which members an apply would not run at all. Unlike Nothing, it leaves out every member of a group
-// that has changes, because the group's apply runs the code of all of them.
+// NotRun reports which members an apply would not run at all. Unlike in Nothing, an unchanged member is false if its
+// group has changes, because the group's apply runs the code of all members.
 func (p *PlanSet) NotRun() map[string]bool {
 	nothing := p.Nothing()
 	for _, g := range p.Groups {
@@ -138,7 +138,7 @@ func (p *PlanSet) NotRun() map[string]bool {
 	return nothing
 }
 
-// Shown returns what an approval of this plan stores in addition to the change set.
+// Shown returns the source hashes and evidence that an approval of this plan stores beside the change set.
 func (p *PlanSet) Shown() guards.Shown {
 	shown := guards.ShownOf(p.Side())
 	shown.Origin = p.origin

@@ -117,7 +117,8 @@ func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([
 	if err != nil && repository.ForUser(err) == nil {
 		return nil, Trust{}, err
 	}
-	// If the base has no valid declaration, the requested environment is one that only the head declares.
+	// Without a valid declaration on the base, the requested environment can only be the head's, so report under its
+	// name.
 	defaultEnv := st.DefaultEnv
 	if base == nil {
 		defaultEnv = cmp.Or(in.Env, defaultEnv)
@@ -168,7 +169,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	base, baseErr := in.Client.Declaration(ctx, in.BaseTip)
 	head, headErr := in.Client.Declaration(ctx, mergeResult)
 	if baseErr == nil && errors.Is(headErr, project.ErrNoDeclaration) {
-		// If this passed, a single reviewer could remove every requirement for approvals.
+		// Refuse to remove the declaration. Otherwise one reviewer could remove every requirement for approvals.
 		headErr = repository.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
 	}
 	if headErr != nil {

@@ -19,7 +19,7 @@ type Uncovered struct {
 func (s *Session) CompareReplanned(ref stepref.Ref, set *PlanSet, again engine.Planned) (*Uncovered, error) {
 	redactFindings(&again)
 	m := newMember(ref)
-	// The result shows the new plan, but keeps the old plan's files, because the driver plans once more when it applies.
+	// Show the new plan, but keep the old plan's saved files. The driver plans once more when it applies.
 	*m.planned = *set.Members[m.name]
 	m.part = again.Part
 	shown := &m.planned.Planned

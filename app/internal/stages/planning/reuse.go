@@ -36,7 +36,8 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 		}
 		maps.DeleteFunc(files, func(name, _ string) bool { return tffiles.IsConfig(name) })
 		reuse.Files += textMap(files).String()
-		// A whole plan is reused only outside applies and groups, and only if no check needs the resource IDs that the cache omits.
+		// Reuse a whole plan only for a single root outside an apply. Do not if a check needs resource IDs, which the
+		// cache omits.
 		if reuse.Accepts != engine.NoReads && len(members) == 1 && !statecheck.ComparesObjects(p.Scope, m.Component.Name) {
 			reuse.Source = p.in.Project.ProjectName + " " + source
 		}

@@ -30,7 +30,7 @@ func TestAPlanIsStoredMaskedAndStaysAsItIs(t *testing.T) {
 	if n := copies(maskedPlan(plan)); n != 0 {
 		t.Errorf("the stored plan has the token %d times", n)
 	}
-	// Its set masks the original, and masking twice would change the hash that an approval binds.
+	// The original must stay unmasked: PlanSet masks it later, and masking twice would change the approved hash.
 	if n := copies(plan); n != 3 {
 		t.Errorf("the original has the token %d times, want 3", n)
 	}

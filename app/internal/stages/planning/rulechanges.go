@@ -29,7 +29,7 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 	var keys []string
 	for _, c := range r.changes {
 		e, key := ruleEntry(c)
-		if seen[c.Old.Name]++; seen[c.Old.Name] > 1 { // an earlier version with this name is still in force
+		if seen[c.Old.Name]++; seen[c.Old.Name] > 1 { // several versions of a rule can be in force, so number them
 			e.Address += fmt.Sprintf("[%d]", seen[c.Old.Name])
 		}
 		part.Entries = append(part.Entries, e)

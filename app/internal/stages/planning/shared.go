@@ -122,9 +122,9 @@ func (p *planner) basis(selection graph.Selection) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(facts))
 }
 
-// join puts the planned parts into the order and the waves of the whole selection. It returns no groups if planning the
-// whole would have formed different ones. That happens when an output that two parts read gets its first value between
-// their plans.
+// join puts the planned parts into the order and the waves of the whole selection. It returns no groups if one plan of
+// everything would group the roots differently. That happens if an output gets its first value after one part was
+// planned and before another.
 func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPlans, []*member, error) {
 	in := p.ComposeInput(selection)
 	in.Unknown = map[report.UnknownInput]bool{}

@@ -86,7 +86,7 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	}
 	move := s.Scope.Moves[m.Component.Name]
 	if m.name == s.in.destroy {
-		move = "removed" + s.in.unapplied // a later change to the root voids an approval of its destroy
+		move = "removed" + s.in.unapplied // include the last change to the root, so that a new one voids the approval
 	}
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name] = v2
@@ -126,7 +126,7 @@ func sourceV2(settings map[string]digest.Value, root project.Root, files map[str
 	v2["version"] = digest.StringOf(root.Version)
 	v2["watch"] = textList(root.Watch)
 	v2["volatile"] = textList(root.Volatile)
-	if root.Hooks.Any() { // stored approvals have hashes without the field
+	if root.Hooks.Any() { // only if set, so that existing approvals keep their hashes
 		v2["beforeInit"] = textList(root.Hooks.BeforeInit)
 	}
 	if len(root.EnvVars) > 0 {

@@ -22,7 +22,7 @@ func (p *planner) stepNotices(ctx context.Context, members []*member) (notices [
 	}
 	for _, left := range p.Left.Steps {
 		named, err := p.describeLeft(ctx, left)
-		if err != nil || len(named) == 0 { // abandoning a step must work without its cluster
+		if err != nil || len(named) == 0 { // ignore errors: the step's cluster may be gone
 			named = []string{fmt.Sprintf("step %s %s, so what it deployed is left behind", left.Member(), left.Why)}
 		}
 		notices = append(notices, named...)

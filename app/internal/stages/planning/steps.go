@@ -180,7 +180,7 @@ func (s *Session) missingVar(step project.Step, read project.Read) error {
 	switch {
 	case s.in.instance != nil:
 		next = "a pull request environment has only $env.name"
-	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // a "vars" block in the environment would replace the inherited variables
+	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // a new "vars" block would hide the inherited variables
 		next = "put it beside the other vars of env " + env.Name + " in " + d.File
 	}
 	return repository.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
@@ -229,7 +229,7 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 		target.Destroy = in.instance.Destroy
 	}
 	if step.RootOf() == "" {
-		if name == in.destroy && values != nil { // the old code may lack "delete", if a merge that was never applied added it
+		if name == in.destroy && values != nil { // force it: a merge that never applied may have added "delete"
 			values["delete"] = digest.StringOf("owned-only")
 		}
 		return target, nil
@@ -293,8 +293,8 @@ func bindMove(s *scoping.Scope, m *member) error {
 	return m.bindTo("environment-move", move)
 }
 
-// bindTo mixes a text into the member's plan digest, and marks the plan as having changes. An approval then has to
-// cover that text too.
+// bindTo hashes a text into the member's plan digest, and marks the plan as having changes. An approval is then valid
+// only for the same text.
 func (m *member) bindTo(purpose, text string) error {
 	d, err := digest.Of(purpose, textList([]string{m.part.Member.PlanDigest.String(), text}))
 	m.part.Member.PlanDigest = &d

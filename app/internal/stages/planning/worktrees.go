@@ -21,9 +21,9 @@ import (
 type worktrees struct {
 	planner engine.Planner
 	from    string // directory of a Checkout
-	dir     string // of the copies, private to the phase
+	dir     string // holds the copies; one for planning, another for applying
 
-	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
+	mu   sync.Mutex          // serialises copies, so that the first member can start early
 	made map[string][]string // private directories, by member
 	uses int                 // counts the worktrees of roots with hooks, to name them
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// sinceAdded lists the first commits to record for an environment that was added to a branch already in use, oldest
-// first. They start with the commit that added it, or with the first that a removed environment, which it may replace,
-// left unapplied. For any other environment it returns none.
+// sinceAdded returns the first commits to record for an environment that was added to a branch already in use, oldest
+// first. They start with the commit that added it. The environment may be a removed one under a new name, so they also
+// include what removed ones left unapplied. For any other environment it returns none.
 func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) ([]git.Commit, error) {
 	count, before, err := in.lastWithout(ctx, guards.PolicyOf(b.Declaration, env), line)
 	if err != nil || before == nil {
@@ -150,7 +150,7 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 	if base.Declaration == nil || merged.Env == nil {
 		return false, nil
 	}
-	if !base.Declaration.HasEnvs() { // only the default environment had applyOnMerge off
+	if !base.Declaration.HasEnvs() { // the first declared environments may turn on applyOnMerge
 		other := func(c project.RuleChange) bool { return c.Old.Name != "applyOnMerge" }
 		return m.Env != r.DefaultEnv && !slices.ContainsFunc(base.Changes(merged), other), nil
 	}
@@ -168,8 +168,8 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 }
 
 // underFormerName drafts the record of a commit that is older than the environment, and whose own environments have
-// since been renamed or removed. Such a commit cannot be planned, because its roots may name those. So the draft has
-// the changes that they recorded and did not apply, without their approvals. For other commits, found is false.
+// since been renamed or removed. Such a commit cannot be planned, because its roots may refer to the old names. The
+// draft lists what those environments recorded and did not apply, without approvals. For other commits, found is false.
 func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, projectName string) (draft draftRecord, found bool, _ error) {
 	prefix := project.LedgerPrefix(projectName)
 	snap, err := r.in.Client.Snapshot(ctx)

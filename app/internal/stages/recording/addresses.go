@@ -12,7 +12,7 @@ import (
 )
 
 // authorsBelow returns the authors of an unapproved merge that the plan includes. If the pull request only maps email
-// addresses to users, the unknown addresses are left out, so that they cannot block it.
+// addresses to users, it omits the unknown addresses, which would block the fix for themselves.
 func (q PullQuestion) authorsBelow(ctx context.Context, m record.Merge) ([]string, error) {
 	authors, err := repository.ResolveAuthors(ctx, q.Client, m)
 	if applygates.OnlyMapsAuthors(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {

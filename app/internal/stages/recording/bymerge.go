@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// approveByMerge writes the approval that merging implies in an environment that needs no approver. It is for the plan
-// that the pull request's note showed last, which no host replaces between the merge and its record.
+// approveByMerge writes the approval that merging implies in an environment that needs no approver. It approves the
+// plan in the pull request's note. No host edits that note between the merge and its record.
 func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
 	client := r.in.Client
 	env := r.policy.Env

@@ -102,8 +102,8 @@ func (r *deploymentReader) read(ctx context.Context) (d applygates.Deployment, e
 	return d, err
 }
 
-// unreviewed returns the unapproved merges whose code the roots have but have not run: those that left their plans
-// empty, and those whose files a carried merge begins to use.
+// unreviewed returns the unapproved merges whose code the roots have deployed but never run. Either their plans were
+// empty, or a merge in this deployment begins to use their files.
 func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]record.Idle, carried map[string][]record.Merge) ([]cover.Included, error) {
 	adopted := map[string][]record.IdleMerge{}
 	for root, merges := range carried {
@@ -116,7 +116,7 @@ func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]recor
 		return nil, err
 	}
 	idle, err = repository.ResolveIdle(ctx, r.Client, idle)
-	if !r.Release { // the plan of a release has these warnings
+	if !r.Release { // a release's plan already has these warnings
 		for _, m := range (rootstate.Range{}).Unreviewed(idle, slices.Sorted(maps.Keys(r.Upstream))) {
 			r.Warn(applygates.UnreviewedRow(m, idle).Warning())
 		}
@@ -149,7 +149,7 @@ func (r *deploymentReader) fetch(ctx context.Context, commit string) bool {
 		return true
 	}
 	if err := r.Client.Clone.FetchCommit(ctx, commit, commit, "refs/chant/deployed"); !errors.Is(err, git.ErrUnknownRevision) {
-		return true // after any other error, reading the commit fails
+		return true // another error will be reported when the commit is read
 	}
 	r.Warn("the deployed commit " + project.Short(commit) + " is not on the remote, so the review rule cannot count its authors")
 	return false
@@ -226,7 +226,7 @@ func (r *deploymentReader) mergeAt(ctx context.Context, c git.Commit) (record.Me
 		return record.Merge{}, err
 	}
 	m := *cmp.Or(stored, &record.Merge{Commit: c.SHA, Status: string(report.Planned)})
-	if m.PartOf != "" { // only the last commit of its merge was planned
+	if m.PartOf != "" { // only a merge's last commit has a plan, so assume changes
 		m.Status = string(report.Planned)
 	}
 	if len(m.Authors) > 0 {
@@ -264,7 +264,7 @@ func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c gi
 		return m, err
 	}
 	authors, err := r.commitAuthors(ctx, c)
-	m.Authors = applygates.AuthorsRule(authors).Authors // as in the record of a direct push
+	m.Authors = applygates.AuthorsRule(authors).Authors // drop unknown addresses, as for a direct push
 	return m, err
 }
 

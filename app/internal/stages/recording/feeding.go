@@ -25,7 +25,7 @@ func (q PullQuestion) addFeeding(snap *ledger.Snapshot, b includedMerges, histor
 				continue
 			}
 			evidence := *plan.Evidence[root]
-			evidence.Downloads = nil // the pull request's own approval must have those
+			evidence.Downloads = nil // downloads count only if the pull request's own approval has them
 			h := histories[root]
 			h.Others = append(h.Others, cover.Other{Approved: plan.Doc, Evidence: &evidence, Pending: true})
 			histories[root] = h

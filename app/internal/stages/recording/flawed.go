@@ -59,7 +59,7 @@ func misplaced(snap *ledger.Snapshot, prefix, env string, c git.Commit) (string,
 	if err := errors.Join(ownErr, err); err != nil || own == nil || own.Base == c.Parent {
 		return "", err
 	}
-	if below != nil && below.PartOf == c.SHA { // the merge has more commits
+	if below != nil && below.PartOf == c.SHA { // a merge of several commits has an older base
 		return "", nil
 	}
 	return cmp.Or(own.PartOf, c.SHA), nil

@@ -80,7 +80,7 @@ func tick(ctx context.Context, st *stage.Stage, in TagInput) ([]Judged, error) {
 		judged = append(judged, j)
 		delete(in.applied, sha)
 		if in.applied != nil && len(in.applied) == 0 && j.passed {
-			superseded = true // older commits can neither be applied nor be the last green one
+			superseded = true // every environment is past the older commits, so skip them
 		}
 	}
 	return judged, nil

@@ -44,7 +44,7 @@ type trace struct {
 	cover.History
 
 	reliesOn []record.Reliance
-	cause    record.Uncovered // of a history that is not all approved, where it is known
+	cause    record.Uncovered // why not all of the history is approved, if known
 }
 
 func (t *tracer) load(ctx context.Context) error {
@@ -179,7 +179,7 @@ func (t *tracer) others(ctx context.Context, member string) (all []otherChange, 
 	}
 	for i, o := range all {
 		hasDownloads := o.Evidence != nil && len(o.Evidence.Downloads) > 0
-		if cancelled(o) && !hasDownloads { // nothing depends on its approval
+		if cancelled(o) && !hasDownloads { // it was reverted, so its approval need not stay valid
 			all[i].reliesOn = nil
 		}
 	}

@@ -73,8 +73,8 @@ func (r *recording) addAdopted(ctx context.Context, snap *ledger.Snapshot, m *re
 	return err
 }
 
-// addNeeds records the owners and waivers that a commit's plan needs, so that later gates hold only those against its
-// authors.
+// addNeeds records the owners and waivers that a commit's plan needs. Later gates exclude the commit's authors only
+// from meeting those needs.
 func (r *recording) addNeeds(ctx context.Context, snap *ledger.Snapshot, m *record.Merge, d draftRecord) error {
 	if d.plan.Document == nil || d.plan.Status == string(report.PlanFailed) {
 		return nil

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// landing is what one merge or one directly pushed commit added to a branch.
+// landing is one update of a branch: a merge with all its commits, or one directly pushed commit.
 type landing struct {
 	commit git.Commit
 	// rebased are the commits below commit that the same merge added, newest first.
@@ -67,7 +67,7 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 			if err != nil {
 				return nil, err
 			}
-			if since == forked { // it would get no record, so later readers would take another way
+			if since == forked { // unrecorded, it would not be on the mainline later
 				continue
 			}
 			in.Since = since
@@ -76,9 +76,9 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 	}
 }
 
-// belowHidden returns the commit after which the first recording must start, to include the merges between base and
-// forked that a fast-forward took off the first-parent history. It leaves out those from before the environment
-// existed, unless one that it replaces left them unapplied. It returns forked if none is left.
+// belowHidden returns the commit after which the first recording must start. A fast-forward has taken the merges
+// between base and forked off the first-parent history, and they need records too. Merges from before the environment
+// existed are skipped, unless an environment that it replaces left them unapplied. It returns forked if none is left.
 func (in RecordInput) belowHidden(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline, forked, base string) (string, error) {
 	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact})
 	at := repository.IndexOf(line, forked)

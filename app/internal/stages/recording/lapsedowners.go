@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
-// withLapsedOwners adds to what an approval lacks the owners who must approve again, because other merges have
-// changed the code behind values that the plan does not show.
+// withLapsedOwners adds to an approval's missing owners those who must approve again. That is needed if other merges
+// have changed the code behind values that the plan does not show.
 func (q PullQuestion) withLapsedOwners(ctx context.Context, snap *ledger.Snapshot, v pullVerdict, traces map[string]trace, lacks map[string]string) (map[string]string, error) {
 	if len(traces) == 0 || len(v.facts.Owners.Needs) == 0 || q.Who == nil {
 		return lacks, nil

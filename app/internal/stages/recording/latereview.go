@@ -18,8 +18,8 @@ func ReviewedLate(snap *ledger.Snapshot, m *record.Merge) bool {
 	return err == nil && onlyFromForgeSince(lines, *m)
 }
 
-// onlyFromForgeSince reports whether there are approvals newer than the record, and all came from the forge. Those were
-// posted before the merge. Any other was given after it, and a newer record would make it count too.
+// onlyFromForgeSince reports whether the ledger has approvals newer than the record, and all came from the forge. Those
+// were posted before the merge and read late. Any other was given after the merge, and must not come to count.
 func onlyFromForgeSince(lines []gate.Record, m record.Merge) (found bool) {
 	for _, l := range lines {
 		otherEnv := l.Environment != "" && l.Environment != m.Env
@@ -34,8 +34,8 @@ func onlyFromForgeSince(lines []gate.Record, m record.Merge) (found bool) {
 	return found
 }
 
-// renewed returns an approved record with a later timestamp, so that the late approvals and waivers of its plan
-// count. The rest stays, because its apply may have begun to change what a new plan would read.
+// renewed returns an approved record with a later timestamp, so that the approvals and waivers that were read late
+// count. It does not plan again, because the merge's apply may have begun to change the state.
 func (r *recording) renewed(snap *ledger.Snapshot, m record.Merge) (record.Merge, error) {
 	lines, err := guards.GateLines(snap, project.LedgerPrefix(m.Project), m.Op)
 	at, _ := gate.Stamp(lines, r.Now())

@@ -17,9 +17,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// approvalOf finds a valid approval of what the change t.since[at] did to some of a member's inputs:
-// that of its pull request, or that of a later plan which had those inputs. The side has no document
-// if there is none.
+// approvalOf finds a valid approval of what the change t.since[at] did to some of a member's inputs: that of its pull
+// request, or that of a later plan which had those inputs. The returned plan has no document if there is none.
 func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []string) (cover.Side, []record.Reliance, error) {
 	change := t.since[at]
 	if change.Merge == nil {
@@ -74,8 +73,8 @@ func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, fi
 	return votes[0].Side, reliesOn, nil
 }
 
-// byPull looks for an approval that covers the merge change, on the pull request of the merge later. The two may be the
-// same.
+// byPull looks on the pull request of the merge later for an approval that covers the merge change. They may be the
+// same merge.
 func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	m := later.Merge
 	if m == nil || m.Approved == nil || m.ApprovedSources[member] == "" {
@@ -94,7 +93,8 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	if later.To == change.To {
 		files, err = t.pushedLate(ctx, change, *v.Basis, files)
 	} else {
-		// Also rely on it under the earlier commit, so that its approver is checked against that commit's authors too.
+		// Record the approval under the earlier commit too, so that its approver is also checked against that commit's
+		// authors.
 		reliesOn = append(reliesOn, record.Reliance{Commit: change.Merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
 		if planned, _ := t.Client.Clone.IsAncestor(ctx, change.To, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
 			return none, nil, nil
@@ -109,7 +109,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 	return side, reliesOn, nil
 }
 
-// byGreenGate looks for an approval that covers the merge change, at the gates of the merge later.
+// byGreenGate looks at the gates of the merge later for an approval that covers the merge change.
 func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
 	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Project))
 	if err != nil {

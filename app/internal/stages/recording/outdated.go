@@ -34,7 +34,7 @@ func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, ti
 	}
 	now, err := planning.NewRevisions(st, q.Client, q.Policy.Env, q.Project, q.Plan.Shown).At(ctx, commit)
 	then := maps.Clone(q.Plan.Shown.Sources)
-	delete(then, project.RulesMember) // see RulesMoved
+	delete(then, project.RulesMember) // RulesMoved compares the rules
 	return !maps.Equal(now.Sources, then), err
 }
 
@@ -44,15 +44,15 @@ func LastApplied(snap *ledger.Snapshot, projectName, env string) (*record.Apply,
 	return records.Applied, err
 }
 
-// AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
-// one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
+// AppliedSince reports whether an apply changed one of a plan's members after planning began. It ignores an apply dated
+// after now, or a clock that runs ahead would outdate every plan.
 func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
 	started := cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)
 	env, err := repository.ReadEnv(snap, q.prefix(), q.Policy.Env.Name)
 	if err != nil {
 		return false, err
 	}
-	for member := range q.Plan.Shown.Sources { // no record of an apply lists a member that failed
+	for member := range q.Plan.Shown.Sources { // apply records omit failed members, so check those too
 		if at := env.FailedAt(member); at.After(started) && !at.After(now) {
 			return true, nil
 		}

@@ -74,7 +74,7 @@ func aboveRecorded(snap *ledger.Snapshot, b repository.Bound, env project.Env, l
 			slices.Reverse(due)
 			return due, true, nil
 		}
-		if c.Parent != "" { // nothing to measure a root commit from
+		if c.Parent != "" { // the first commit has no parent to compare with
 			due = append(due, c)
 		}
 	}
@@ -104,9 +104,9 @@ func Begun(snap *ledger.Snapshot, b repository.Bound, env project.Env) (bool, er
 	return false, nil
 }
 
-// beginning lists the commits of the first recording: those after the previous green commit or after
-// Since, whichever is older, or from the oldest merge of a pull request that has a gate. The first apply
-// starts where the records do, so it would lose a merge that is left out here.
+// beginning lists the commits of an environment's first recording. They start after the previous green commit or Since,
+// whichever is older, or at the oldest merge of a pull request that has a gate. The first apply starts where the
+// records do, so it would miss a merge that is omitted here.
 func (in RecordInput) beginning(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, line []git.Commit) ([]git.Commit, error) {
 	previous, err := repository.LastGreen(ctx, in.Client, line[1:])
 	if err != nil {

@@ -64,7 +64,7 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 	if err := r.addPusher(ctx); err != nil {
 		return err
 	}
-	if slices.Contains(r.authors, cover.UnknownPusher) { // addresses can be forged, so require one more approver instead
+	if slices.Contains(r.authors, cover.UnknownPusher) { // addresses can be forged: require an extra approver
 		r.authors = []string{cover.UnknownPusher}
 	}
 	return nil

@@ -38,8 +38,8 @@ type PullQuestion struct {
 	mergedAt   string // see gate.Facts
 	// partly lets an approval count for the members that it covers, although others are uncovered.
 	partly bool
-	// beforePolicies ignores policy denials, and leaves them to the apply. They may be caused by other merges, which can
-	// apply first.
+	// beforePolicies ignores policy denials, and leaves them to the apply. They may be caused by other merges, and go
+	// away once those have applied.
 	beforePolicies bool
 }
 
@@ -75,7 +75,7 @@ func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
 	v.facts, err = guards.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan())
 	if err == nil {
-		v.decide(cover.Pull{}) // closed until the plans are compared
+		v.decide(cover.Pull{}) // assume that the plans differ until they are compared
 	}
 	return v, err
 }
@@ -111,7 +111,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		v.approved.Code = nil // see guards.SideUnder
 	}
 	for _, name := range cover.OtherSources(v.approved, q.Plan.side()) {
-		if v.query.Rule.Signed() { // the history is in merge records, which are not signed
+		if v.query.Rule.Signed() { // unsigned merge records must not widen a signed approval
 			traces[name] = trace{cause: record.Uncovered{Reason: "its inputs changed after the approval, and a signed approval is only for the inputs that it names"}}
 			continue
 		}
@@ -136,14 +136,14 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}
-	fresh := q.Plan.side().AssumingUnhidden(v.approved) // the apply compares the hidden text
-	// The apply does not know which earlier merges this plan included, so a waiver by one of their authors is refused
-	// here.
+	fresh := q.Plan.side().AssumingUnhidden(v.approved) // the apply will compare the hidden values
+	// Keep the denials if one must not be waived by an earlier merge's author. The apply could not check that, because
+	// it does not know which merges this plan included.
 	if q.beforePolicies && !slices.ContainsFunc(own.Missing, func(n gate.Need) bool { return n.Denied && n.NotBy != "" }) {
 		fresh = fresh.WithoutDenials()
 	}
 	comparison := cover.ForPull(approval, fresh, planning.OriginOf(q.Plan.Shown).Nothing)
-	// A member that fails to plan takes no approval from the others. The apply decides it.
+	// A member that fails to plan does not void the approval of the others. The apply decides about that member.
 	comparison.Members = slices.DeleteFunc(comparison.Members, func(c cover.Verdict) bool {
 		m, _ := q.Plan.Document.Member(c.Member)
 		return m.Status == changeset.Failed
@@ -205,7 +205,7 @@ func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool
 			return found, false, nil
 		case a.Sources != "" && a.Sources == found.WithChangedInputs(nil).Hash():
 			return found.WithChangedInputs(nil), false, nil
-		case found.Has(a.Sources): // an earlier release's hash, which names no evidence
+		case found.Has(a.Sources): // an older form of the hash, which does not cover the evidence
 			found.Evidence = nil
 			return found, false, nil
 		}
@@ -214,7 +214,7 @@ func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool
 	return side, false, nil
 }
 
-// onlyPinned drops the downloads that the approved commit does not determine.
+// onlyPinned drops the downloads whose version the approved commit does not pin.
 func onlyPinned(_ string, all []terraform.Download) []terraform.Download {
 	return terraform.OnlyPinned(all)
 }

@@ -166,11 +166,11 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 // it merged.
 func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p guards.Policy, l landing) (*recording, error) {
 	if p.ReviewRules && in.Client.Forge == nil {
-		return nil, repository.ErrNoReviews // a record that names no author would let them approve
+		return nil, repository.ErrNoReviews // without the forge, the authors are unknown and could approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
-	// First check whether an unread comment or review holds this record back. Once it has been read, the reviews and
-	// ledger records that are loaded below are sure to include its effect.
+	// First check whether an unread comment or review blocks this record. If one is read in the meantime, the reviews
+	// and ledger records that are loaded below then include its effect.
 	if err := r.readHold(ctx); err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
 		merged = guards.Under(merged, repository.Enforced(in.Client, p.Env.Name))
-		r.policy, _, err = guards.WithContents(ctx, in.Client, merged, l.commit.SHA) // as its apply will
+		r.policy, _, err = guards.WithContents(ctx, in.Client, merged, l.commit.SHA) // the apply does the same
 	}
 	if err != nil {
 		return nil, err
@@ -233,7 +233,7 @@ type recording struct {
 	drafts   []draftRecord
 	// rewrite is set if this is the first landing after a force push.
 	rewrite *record.Rewrite
-	// hold is nil unless the pull request may have lost an approval.
+	// hold is set if an unread comment or review may have revoked the pull request's approval.
 	hold *HeldError
 }
 
@@ -305,8 +305,8 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 		if err != nil {
 			return draftRecord{}, err
 		}
-		// Do not reuse an empty plan: it may have been made when the branch already had the merge, before the forge
-		// reported that.
+		// Do not reuse an empty plan. It may have been made after the merge, while the forge still showed the pull
+		// request as open.
 		reusable := found && stored.Tree == r.commit.Tree && stored.Status == string(report.Planned)
 		if reusable && r.sameRules(ctx, proj.ProjectName, stored) {
 			origin := planning.OriginOf(stored.Shown)

@@ -48,7 +48,7 @@ func TestMergedByFindsOnlyThePullRequestThatMadeTheCommit(t *testing.T) {
 		return c
 	}
 	near := []engine.Change{
-		with(1, func(c *engine.Change) { c.MergeCommit = other }), // contains it, merged as another
+		with(1, func(c *engine.Change) { c.MergeCommit = other }), // it contains the commit, but has another merge commit
 		with(2, func(c *engine.Change) { c.State = engine.Open }),
 		with(3, func(c *engine.Change) { c.State = engine.Closed }),
 		with(4, func(c *engine.Change) { c.BaseBranch = "next" }), // stacked below

@@ -13,11 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// span selects the members whose inputs differ between two commits.
+// span is a pair of commits. The members whose inputs differ between them are planned.
 type span struct{ from, to string }
 
-// addRepeated adds to the draft records the members in which the pull request makes an edit that the branch already has.
-// The merge does not change them, but the approved plan shows their unapplied changes.
+// addRepeated handles a pull request that repeats an edit which the branch already has. The merge does not change those
+// members, but the approved plan shows their unapplied changes, so it adds them to the draft records.
 func (r *recording) addRepeated(ctx context.Context, b repository.Bound) error {
 	own, repeats, err := r.ownSpan(ctx)
 	if err != nil || !repeats {

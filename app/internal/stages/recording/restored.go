@@ -33,7 +33,7 @@ func aboveRestored(ctx context.Context, s *repository.Client, mainline repositor
 // not say who opened those pull requests.
 func (r *recording) addRestoredAuthors(ctx context.Context, snap *ledger.Snapshot, b repository.Bound) error {
 	head := r.commit.SHA
-	if r.merged { // a squash leaves those commits off the branch
+	if r.merged { // use its head, because a squash omits those commits
 		head = r.change.Head
 	}
 	commits, err := r.in.Client.Clone.Commits(ctx, r.base(), head)

@@ -76,7 +76,7 @@ func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, bas
 // some of them, or begin to use their files.
 func (q PullQuestion) asMerged(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (_ rootstate.Span, err error) {
 	origin := planning.OriginOf(q.Plan.Shown)
-	if !slices.ContainsFunc(origin.Changed, func(root string) bool { return !origin.Nothing[root] }) { // no merge runs with it
+	if !slices.ContainsFunc(origin.Changed, func(root string) bool { return !origin.Nothing[root] }) { // the plan is empty
 		return base, nil
 	}
 	m := record.Merge{Base: origin.Base, Commit: origin.Head, Status: string(report.Nothing), Adopted: map[string][]record.IdleMerge{}}

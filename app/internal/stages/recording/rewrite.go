@@ -126,7 +126,7 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 		if err != nil || known || l.commit.SHA == shared {
 			return rewrite, found, err
 		}
-		if l.commit.Parent == "" { // nothing can be measured from below it
+		if l.commit.Parent == "" { // the first commit has no parent to serve as the base
 			rewrite.Pushed = l.commit.SHA
 			return rewrite, found, nil
 		}
@@ -185,7 +185,7 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 // those are the deployed commits.
 func rulesBefore(snap *ledger.Snapshot, prefix string, env rootstate.Env) ([]string, error) {
 	if r := env.States.Rewrite; r != nil {
-		if m, err := repository.ReadMerge(snap, prefix, env.Name, r.Commit); err != nil || m == nil { // no record has replaced its rules
+		if m, err := repository.ReadMerge(snap, prefix, env.Name, r.Commit); err != nil || m == nil { // the rewrite has no record yet
 			return r.Rules, err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip guards.Policy) (guards.Policy, error) {
 	p := tip
 	client := r.in.Client
-	if r.rewrite != nil { // its base may never have been the branch's tip
+	if r.rewrite != nil { // after a force push, the base cannot be trusted
 		p.Env.DeclaredAt = r.commit.SHA
 		return p, nil
 	}
@@ -111,7 +111,7 @@ func (r *recording) unapprovedRules(ctx context.Context, snap *ledger.Snapshot, 
 	}
 	accepted, err := r.acceptsAdded(snap, m, rules.Rulebook[0], merged)
 	if accepted {
-		_, held = rules.Rulebook[1:].Changes(merged) // an environment name that is used again keeps its last settings
+		_, held = rules.Rulebook[1:].Changes(merged) // keep the settings of an earlier environment of the same name
 	}
 	return held, err
 }

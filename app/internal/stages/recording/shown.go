@@ -26,7 +26,7 @@ func PlansShown(ctx context.Context, s *repository.Client, number int, plan plan
 	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
 		return shown, err
 	}
-	if plan.Policy.Env.MergeApproves { // only what it showed before the merge is approved
+	if plan.Policy.Env.MergeApproves { // a merge approves the shown plan, so add none after it
 		if change, err := s.Forge.Change(ctx, s.Repo, number); err != nil || change.State != engine.Open {
 			return shown, err
 		}
@@ -41,7 +41,7 @@ func PlansShown(ctx context.Context, s *repository.Client, number int, plan plan
 			next.After = max(next.After, c.CreatedAt.Unix())
 		}
 	}
-	// Drop the plans that no approval comment followed.
+	// Drop the plans that were replaced before anyone commented to approve them.
 	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
 }
 

@@ -11,12 +11,12 @@ import (
 	"github.com/chant-bot/chant/engine/green"
 )
 
-// maxWaiting bounds how many commits are judged despite their age, since each costs API requests.
+// maxWaiting limits how many commits older than the window have their checks read, since each costs API requests.
 const maxWaiting = 50
 
-// candidates returns the commits to judge, newest first: those committed or tagged green within the
-// window, and those after the newest green commit. A fast-forward merge keeps a commit's date, so
-// the date does not say how long it has been on the branch.
+// candidates returns the commits whose checks are to be read, newest first: those committed or tagged green within the
+// window, and those after the newest green commit. A fast-forward merge keeps a commit's date, so the date does not say
+// how long it has been on the branch.
 func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []green.Tag, error) {
 	_, line, err := in.Client.History(ctx, in.Green.Branch)
 	if err != nil {
@@ -35,7 +35,7 @@ func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []g
 		waiting = waiting && i < maxWaiting && !isGreen[c.SHA]
 		waitingTip := waiting && i == 0
 		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waitingTip
-		if !due && waiting { // history from before the declaration waits for nothing
+		if !due && waiting { // commits from before the declaration need no tag
 			d, err := in.Client.Declaration(ctx, c.SHA)
 			if err != nil && repository.ForUser(err) == nil {
 				return nil, nil, err

@@ -43,7 +43,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				continue
 			}
 			if late && d.plan.Document != nil {
-				earlier = nil // the new record is later than the approval
+				earlier = nil // record it again, so that the late approval counts
 			}
 			if earlier != nil && !r.replaces(*earlier, d) {
 				continue
@@ -212,7 +212,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.Code = v.approved.Code
 	m.ApprovedSources = v.facts.Pull.Sources
 	m.ReliesOn = v.reliesOn
-	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // approved before the value was known
+	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // their inputs were unknown when approved
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
 	m.Downloads = v.facts.Pull.Downloads
 	if len(v.approved.Evidence) > 0 {
@@ -249,7 +249,7 @@ func (r *recording) reproduce(ctx context.Context, d draftRecord) (StoredPlan, e
 		return StoredPlan{}, err
 	}
 	q := r.question(d)
-	q.Who = nil // checked when the record is written
+	q.Who = nil // the approvers are checked when the record is written
 	v, err := newestApproval(ctx, r.Stage, snap, q)
 	if err != nil || v.Basis == nil {
 		return StoredPlan{}, err

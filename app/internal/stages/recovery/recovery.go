@@ -81,7 +81,7 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (guards.Locked, 
 	if err != nil {
 		return nil, err
 	}
-	if found { // this also releases its lock, if possible
+	if found { // recovery may have released locks, so read them again
 		e.locks, err = e.at().Read(ctx)
 		if err != nil {
 			return nil, err

@@ -60,7 +60,7 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 			lines = append(lines, "Frozen in "+e.describe(p, hold, quote))
 		}
 		for _, hold := range before {
-			if len(roots)+len(after) == 0 && len(hold.Members) > 0 { // the person did not name it
+			if len(roots)+len(after) == 0 && len(hold.Members) > 0 { // a freeze of roots that the command did not name
 				ended = append(ended, "No longer frozen in "+e.describe(p, hold, quote))
 			}
 		}
@@ -74,8 +74,8 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 	return append(ended, lines...), nil
 }
 
-// storesOf returns the workspace projects in whose ledger directories a freeze or unfreeze is stored. One of the whole
-// environment also goes to the top of the ledger, even without a root project, because later members read it there.
+// storesOf returns the workspace projects under which a freeze or unfreeze is stored on the ledger. A freeze of the
+// whole environment is always stored at the top too, where projects that are added later read it.
 func (e Env) storesOf(roots []string) []string {
 	if len(roots) > 0 || slices.Contains(e.Projects, "") {
 		return e.Projects
@@ -146,7 +146,7 @@ func (e Env) deployed(ctx context.Context, projectName string) (roots []rootstat
 			return nil, err
 		}
 		for _, root := range found {
-			root.Kind = "" // the tip does not declare it
+			root.Kind = "" // it is deployed, but the tip does not declare it
 			roots = append(roots, root)
 		}
 	}

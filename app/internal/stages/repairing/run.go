@@ -22,7 +22,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Due returns the oldest repair that a run could advance, or nil. Its Seen identifies the reason.
+// Due returns the oldest repair that a run could advance, or nil. Its Seen is a hash of the facts that made it due.
 func Due(ctx context.Context, client *repository.Client, projectName, env string, now time.Time) (*record.Repair, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -39,14 +39,14 @@ func Due(ctx context.Context, client *repository.Client, projectName, env string
 		approvals := slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return !l.IsResolution() })
 		var frozen [][]string
 		for _, hold := range records.Holds.Freezes() {
-			if len(approvals) > 0 { // otherwise it cannot be waiting for an unfreeze yet
+			if len(approvals) > 0 { // before an approval, an unfreeze cannot advance it
 				frozen = append(frozen, slices.Concat(hold.Members, hold.Except, []string{hold.Timestamp}))
 			}
 		}
 		if lost := records.Lost(); len(approvals) > 0 && len(lost) > 0 {
 			frozen = append(frozen, lost)
 		}
-		if rules := repository.Central(client).In(env).Enforced(); len(approvals) > 0 && len(rules) > 0 { // a looser rule may be met
+		if rules := repository.Central(client).In(env).Enforced(); len(approvals) > 0 && len(rules) > 0 { // new rules may be looser
 			frozen = append(frozen, []string{rules.Key()})
 		}
 		if seen := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, r.Number, r.Status, len(approvals), frozen, r.Expired(now)))); seen != r.Seen {
@@ -81,7 +81,7 @@ func Next(ctx context.Context, st *stage.Stage, in applying.ApplyInput) (result 
 		}
 		r := &runner{st: st, in: in, Result: Result{Repair: *due}}
 		if err := r.advance(ctx, held); err != nil && ctx.Err() != nil {
-			return err // the next run reads from the ledger whether this one had started
+			return err // shutting down: the next run finds out from the ledger if it started
 		} else if err != nil {
 			r.Status, r.Problem = record.RepairFailed, st.Words(ctx, err)
 		}

@@ -34,7 +34,7 @@ func (s *State) event(st *Stack, id, status, reason string) {
 func (s *State) finish(st *Stack) {
 	next := *st.pending
 	st.pending = nil
-	if len(next.children) > 0 { // their URLs are read again
+	if len(next.children) > 0 { // CloudFormation reads the children's URLs again
 		next = s.evaluate(nameIn(st.id), next.original, next.given, true)
 		s.executed = append(s.executed, next.urls()...)
 	}

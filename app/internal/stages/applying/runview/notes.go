@@ -44,7 +44,7 @@ func NoteMessage(a *applying.Apply) string {
 	return applying.MessageWithoutStops(a)
 }
 
-// SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
+// SignFlags returns the flags that end the apply's `chant approve` commands, if a waiting gate requires signatures.
 func SignFlags(a *applying.Apply, p guards.Policy) string {
 	for _, g := range applying.ClosedGates(a) {
 		if p.Rule(g.Op, g.Name).Signed() || a.Policy.Rule(g.Op, g.Name).Signed() {

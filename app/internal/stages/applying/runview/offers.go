@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// OfferAt returns the approve line of one of an apply's gates, with the plan to show beside it. g must have its Plan.
+// OfferAt returns the `chant approve` command for one of an apply's gates, with the plan to show beside it. g must have
+// its Plan.
 func OfferAt(a *applying.Apply, g applying.GatedPlan) note.Offer {
 	return note.NewOffer(applying.LineAt(a, g), AskedAt(a, g))
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/story"
 )
 
-// ToldRange is [applying.RangeOf] for notes and comments. If a root's state moved here from a removed environment, the
-// merges that it applied there count as applied, so that the move is not attributed to them.
+// ToldRange is [applying.RangeOf] adjusted for display. If a root's state moved here from a removed environment, the
+// merges that it applied there count as applied, so that notes do not attribute the move to them.
 func ToldRange(a *applying.Apply) rootstate.Range {
 	r := applying.RangeOf(a)
 	if a.Set == nil {
@@ -35,7 +35,7 @@ func StoryRun(a *applying.Apply, running bool) story.Run {
 	if running && applying.Admits(a) {
 		told.Reserved = applying.Reserved(a)
 	}
-	if running && len(a.Stops)+len(told.Reserved) > 0 { // some merges may have applied, or know why they wait
+	if running && len(a.Stops)+len(told.Reserved) > 0 { // show the results so far: some merges are done or stopped
 		told.Report = withFinishedPlans(a, applying.SoFarWithStops(a))
 	}
 	for _, p := range a.Later {
@@ -46,7 +46,7 @@ func StoryRun(a *applying.Apply, running bool) story.Run {
 	return told
 }
 
-// Passed returns the pull requests for which a running apply has nothing left to do, while it continues for others.
+// Passed returns the pull requests for which a running apply has nothing left to do. It still runs for others.
 func Passed(a *applying.Apply) (pulls []int) {
 	if !applying.Admits(a) || len(a.Merges) < 2 {
 		return nil
@@ -73,7 +73,7 @@ func AsTold(a *applying.Apply, s story.Story) *applying.Apply {
 		isOffered := slices.ContainsFunc(s.Report.Rounds, func(r report.Round) bool { return r.Gate == g.Name })
 		return g.Kind == applygates.Root && !isOffered
 	})
-	if s.Finished || s.Report.Status != a.Status { // these are about other roots
+	if s.Finished || s.Report.Status != a.Status { // the next fields are then about other pull requests' roots
 		told.Open = nil
 		told.Cancelled = ""
 		told.Waits = ""

@@ -107,7 +107,7 @@ func addPlan(r *report.Report, p applying.AppliedPlan) {
 		*c = *p.Cover
 	}
 	same := func(m report.Member) bool { return m.Member == p.Member }
-	if len(p.Entries) > 0 && !slices.ContainsFunc(r.Members, same) { // by root, it is not planned again
+	if len(p.Entries) > 0 && !slices.ContainsFunc(r.Members, same) { // an apply by root omits the roots that had finished
 		r.Members = append(r.Members, report.Member{Member: p.Member, Status: report.MemberApplied})
 	}
 	if i := slices.IndexFunc(r.Members, same); i >= 0 {
@@ -133,7 +133,8 @@ func AllWarnings(a *applying.Apply) []string {
 		if p.Set == nil {
 			continue
 		}
-		// A warning about a plan on mocks or stand-ins would seem to be about the real plan that replaced it.
+		// Skip the warnings of a plan made with mock or stand-in inputs, if a later plan with real inputs has replaced
+		// it.
 		details := p.Set.Details()
 		maps.DeleteFunc(details, func(name string, _ report.Details) bool {
 			return len(p.Set.Members[name].Unknown) > 0 && slices.ContainsFunc(a.Later[i:], func(later *applying.Pass) bool { return later.Set != nil && later.Set.Members[name] != nil })

@@ -50,7 +50,7 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	if err != nil || !h.TracksStates() {
 		return Progress{Roots: env.Commits(), steps: env.States.Steps}, nil, err
 	}
-	if env.Attempt != nil && !env.Attempt.Settled { // Tried lacks the commit of the running apply
+	if env.Attempt != nil && !env.Attempt.Settled { // add the running apply's commit, which Tried lacks
 		past.tried = append(slices.Clone(past.tried), env.Attempt.Commit)
 	}
 	past.steps = env.StepRuns()
@@ -58,8 +58,8 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	return past, commits, err
 }
 
-// PassedSince returns the updates of the branch after a commit, if other members may have applied them already. It
-// returns none outside an apply. Call it after StepRuns.
+// PassedSince returns the merges and pushes after a commit, which other members may have applied already. It returns
+// none outside an apply. Call it after StepRuns.
 func (h *History) PassedSince(ctx context.Context, commit string) ([]Landing, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -30,7 +30,7 @@ func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since
 		return !before.Roots[name].Inputs.Touched(files) || !s.Env.Deploys(before.ComponentOf(name))
 	})
 	left, err := LeftOut(ctx, s, m, since, touched)
-	if err != nil || !before.Project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // such a merge may exclude the directories that it adds
+	if err != nil || !before.Project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // it may also exclude its new directories
 		return left, err
 	}
 	known := before.AccountsFor()
@@ -54,7 +54,7 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	if err != nil {
 		return nil, err
 	}
-	isOwn := func(name string) bool { // the merge's plan may include roots that only earlier merges changed
+	isOwn := func(name string) bool { // skip roots that are in the merge's plan only because of earlier merges
 		if !slices.Contains(roots, name) {
 			return false
 		}
@@ -71,7 +71,8 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	if err != nil || len(added) == 0 {
 		return left, err
 	}
-	// These roots were never declared on the branch. They were dropped, and not renamed, only if their files are still unused.
+	// The roots in added were never declared on the branch. They count as dropped only if no root uses their files.
+	// Otherwise they were just renamed.
 	used := s.UsedDirs()
 	unused, err := s.DeployableDirs(files, func(dir string) bool { return used[dir] })
 	if len(unused) > 0 {

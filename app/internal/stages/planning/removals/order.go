@@ -14,9 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// destroyLast gives removed roots an "order" after all selected components, and reverses the order among them. A
-// removal that a selected component must wait for gets that component's order. It does nothing if no component has an
-// order.
+// destroyLast gives removed roots an "order" after all selected components, in the reverse of their old order. If a
+// selected component depends on a removal, that removal gets the component's order instead. It does nothing if no
+// component has an order.
 func destroyLast(s *scoping.Scope, selected []string) {
 	const afterAll = math.MaxInt32 / 2
 	removals := s.SortedRemovals()

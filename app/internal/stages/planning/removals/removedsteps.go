@@ -31,7 +31,7 @@ func (f *finder) droppedSteps(before *scanning.Scan) (dropped []scanning.PlacedS
 	_, hasEnv := scanning.EnvAt(f.scope.Checkout, f.scope.Env)
 	for _, name := range slices.Sorted(maps.Keys(then)) {
 		_, stays := then[name].FindIn(now)
-		if !hasEnv { // the environment may only have been renamed
+		if !hasEnv { // the environment may have been renamed, so look in all of them
 			stays = scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.ProjectName, then[name].Ref)
 		}
 		if !stays {

@@ -57,7 +57,7 @@ func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string,
 			}
 		}
 	}
-	if !t.gone { // a pull request removes it
+	if !t.gone { // no merge removed it, so the planned pull request does
 		var err error
 		t.left, err = droppedWithFiles(ctx, f.scope.Client.Clone, t.last, f.scope.Scan, t.name)
 		if err != nil {
@@ -81,7 +81,7 @@ func (t *trail) advance(at *scanning.Scan, files []string) {
 		name = names[i]
 	}
 	state := at.StateOf(name)
-	if state.Location.InCheckout() { // without a backend the root cannot apply, so its state has not moved
+	if state.Location.InCheckout() { // a root without a backend is never applied, so keep its last state
 		state = t.state
 	}
 	if t.gone || len(files) > 0 || name != t.name || state != t.state {

@@ -37,7 +37,7 @@ func droppedWithFiles(ctx context.Context, clone *git.Clone, before, after *scan
 		return err == nil, err
 	}
 	then, err := clone.ObjectIDs(ctx, before.Checkout.Commit, paths...)
-	return len(then) < len(paths), err // git does not list what is in a submodule
+	return len(then) < len(paths), err // a path that git does not list is in a submodule
 }
 
 // whyLeft returns why a root that a root rule no longer declares is not destroyed, or "" if it is.

@@ -9,7 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PlacedStep is a step without a Terraform state, with the checkout, project and environment that declare it.
+// PlacedStep is a step that has no Terraform state, such as a Kubernetes step, with the checkout, project and
+// environment that declare it.
 type PlacedStep struct {
 	stepref.Ref
 

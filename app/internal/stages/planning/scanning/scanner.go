@@ -34,7 +34,7 @@ type Scanner struct {
 	anchors   map[string]map[string]bool // by commit
 }
 
-// Cached returns what At has returned for a commit, and whether At was called for it.
+// Cached returns what At has returned for a commit. tried is false if At was not called for it.
 func (sc *Scanner) Cached(commit string) (_ *Scan, tried bool) {
 	s, tried := sc.earlier[commit]
 	return s, tried

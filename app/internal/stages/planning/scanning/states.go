@@ -115,7 +115,7 @@ func (s *Scan) StateOf(name string) StateID {
 	id := StateID{Location: s.Roots[name].State}
 	if root := s.Project.Roots[name]; !id.Location.Exact() {
 		id.settings = fmt.Sprintf("%q %q %q", path.Join(s.Project.Dir, root.Dir), root.Workspace, root.BackendConfig)
-		if root.Hooks.Any() && id.Location.Backend() == "" { // the hooks may write the backend's configuration
+		if root.Hooks.Any() && id.Location.Backend() == "" { // a hook may write the backend, so it can change the location
 			id.settings += fmt.Sprintf(" %q", root.Hooks.BeforeInit)
 		}
 		if len(root.EnvVars) > 0 {

@@ -71,7 +71,7 @@ func (sc *Scanner) pathsOf(s *Scan, step project.Step) (paths []string, problem 
 		return nil, err
 	}
 	kind, err := sc.Kinds.Of(step)
-	if err != nil { // select a step of an unknown kind when a file that it names changes, so that its plan fails
+	if err != nil { // unknown kind: watch the files it names, so that editing them reports the error
 		for _, v := range values {
 			if text, _ := v.Text(); strings.ContainsAny(text, "./") {
 				paths = append(paths, path.Join(s.Project.Dir, text))

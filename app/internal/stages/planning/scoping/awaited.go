@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// AwaitedStates returns the hash of each state that the declaration gives to the environment. The value is the former
-// owner, if that has yet to approve and apply the move, and otherwise "".
+// AwaitedStates returns the states that the declaration gives to the environment, by hash. The value is the environment
+// that still owns the state, until that one has approved and applied the move. Otherwise it is "".
 func (s *Scope) AwaitedStates() map[string]string {
 	states := map[string]string{}
 	for state, c := range s.StatesIn(s.Env) {
@@ -20,9 +20,8 @@ func (s *Scope) AwaitedStates() map[string]string {
 	return states
 }
 
-// withoutAwaited leaves out the components whose state an environment is still waiting to receive. An environment can
-// apply the commit that moves a state to it before the former owner has approved the move, and that does not make it
-// the owner.
+// withoutAwaited omits the components whose state another environment has yet to hand over to env. Applying the commit
+// that moves a state does not make env its owner until the former owner has approved the move.
 func (s *Scope) withoutAwaited(ctx context.Context, snap *ledger.Snapshot, env string, before *scanning.Scan, components []*project.Component) ([]*project.Component, error) {
 	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.ProjectName), env)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkCentralRules returns a refusal if a root's state would leave one of its owner's central rules by moving to another
-// environment. Only the server's operator can allow that.
+// checkCentralRules returns a refusal if moving a root's state to another environment would free it from a central
+// rule. Only the server's operator can allow that.
 func (s *Scope) checkCentralRules(root, owner, to string) error {
 	rule, lost := s.central.In(owner).Lost(s.central.In(to))
 	if !lost {
@@ -24,7 +24,7 @@ func (s *Scope) refuseMoveOutOfRules(c *project.Component, root, owner string) {
 	if owner != s.Env.Name {
 		return
 	}
-	declared := EnvsWith(s.Checkout.Workspace.Declaration.Envs(owner), c) // a pull request may add the environment
+	declared := EnvsWith(s.Checkout.Workspace.Declaration.Envs(owner), c) // s.Envs lacks one that the pull request adds
 	for _, to := range lists.Union(EnvsWith(s.Envs, c), declared) {
 		if escape := s.checkCentralRules(root, owner, to); escape != nil {
 			s.ApplyBlocked = escape

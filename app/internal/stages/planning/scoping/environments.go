@@ -173,7 +173,8 @@ func (s *Scope) movesFrom(owner project.Env, before *scanning.Scan, components [
 	then := slices.Clone(s.Envs)
 	was := before.Checkout.Workspace.Declaration
 	for i, env := range then {
-		// If several environments had no "components" and get them now, no state moves. So keep their new lists.
+		// If one of several environments gets its first "components" list, no state moves. Keep the new list in that
+		// case, so that it does not look like a move.
 		switch old, declared := before.DeclaredEnv(env.Name); {
 		case !declared:
 			then[i].Components = []string{}
@@ -225,8 +226,8 @@ func (s *Scope) move(c *project.Component, root, from string) {
 	s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and the declaration now gives component %s the environments %s; approving this plan approves the move", root, from, c.Name, s.Moves[c.Name]))
 }
 
-// sharesState reports whether the component that had a state before still has it. c is then a copy of it, which is a
-// conflict and not a move.
+// sharesState reports whether the component named old still has a state that c now has too. The two then conflict; the
+// state has not moved.
 func (s *Scope) sharesState(c *project.Component, old string, state scanning.StateID) bool {
 	other := s.Components[old]
 	return other != nil && old != c.Name && slices.ContainsFunc(other.Roots(), func(root string) bool { return s.StateOf(root) == state })

@@ -113,7 +113,7 @@ func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, ap
 		}
 		old, declared := before.DeclaredEnv(former)
 		if !declared || slices.ContainsFunc(s.Envs, func(e project.Env) bool { return e.Name == former && e.Branch == old.Branch }) {
-			return nil // compareWith checks an environment that has stayed on another branch
+			return nil // it is not gone; compareWith checks environments on other branches
 		}
 		owned := before.StatesIn(old)
 		if own, declared := before.DeclaredEnv(s.Env.Name); declared && s.OnBranch(own) {
@@ -186,7 +186,7 @@ func (s *Scope) inherit(c *project.Component, root, former string, lost []string
 			s.Checkout.Workspace.Declaration.File, root, former, s.Env.Name, strings.Join(lost, "; "))
 		s.ApplyBlocked = &repository.Refusal{Message: why}
 		s.exclude(c, why)
-	case s.Components[c.Name].Excluded == "": // otherwise an environment that still exists has to approve the move first
+	case s.Components[c.Name].Excluded == "": // an excluded one still awaits another environment's approval
 		s.move(c, root, former)
 		s.Former = lists.Union(s.Former, []string{former})
 	}

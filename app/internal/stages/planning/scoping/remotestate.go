@@ -105,7 +105,8 @@ func (s *Scope) outputsRead(r stateReader, root string) []string {
 	if all {
 		return lists.Union(names, declared)
 	}
-	// Even a block that uses no output fails until the state exists. Depending on one output makes the reader wait for that.
+	// A block that uses no output still fails until the state exists. Depend on any one output, so that the reader
+	// waits.
 	if plain := lists.Without(declared, s.Roots[root].Sensitive); len(names) == 0 && len(plain) > 0 {
 		return plain[:1]
 	}

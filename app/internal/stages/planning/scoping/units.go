@@ -114,7 +114,7 @@ func (s *Scope) unitReads(link UnitLink) []string {
 		return lists.Union([]string{project.AllOutputs}, link.Merged)
 	case len(link.Outputs) > 0 || link.HasMocks:
 		return lists.Union(link.Outputs, link.Merged)
-	case len(plain) > 0: // even an unused dependency fails until it has an output
+	case len(plain) > 0: // Terragrunt fails on a dependency without outputs, so wait for any one
 		return plain[:1]
 	}
 	return []string{project.AllOutputs}

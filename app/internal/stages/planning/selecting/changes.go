@@ -68,7 +68,7 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 		}
 		for _, c := range sel.Scope.Linked.Components {
 			_, changed := slices.BinarySearch(files, c.File)
-			ownFileChanged := changed && !c.Plain // a generated component shares its file with the others
+			ownFileChanged := changed && !c.Plain // Plain components all share one file, so ignore edits to it
 			if ownFileChanged || s.StepTouched(c, files) {
 				ch.Components = append(ch.Components, c.Name)
 			}

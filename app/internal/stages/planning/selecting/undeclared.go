@@ -40,7 +40,7 @@ func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string
 	if len(dirs) > 0 && s.Project.HasRootRules() && sel.Scope.Onto != "" {
 		return nil, repository.Refusef("%s", s.UndeclaredMessage(dirs))
 	}
-	if err == nil && sel.isFirstDeclaration(ctx) { // roots may have been merged since the declaration was written
+	if err == nil && sel.isFirstDeclaration(ctx) { // check all directories: the base may have gained roots
 		dirs, err = s.AllUndeclaredDirs()
 	}
 	if len(dirs) > 0 {
@@ -79,8 +79,8 @@ func (sel Selector) MayAddRoot(ctx context.Context, files []string) bool {
 
 // checkSignedGates refuses an entry of identity.gates that names no gate, because it would protect nothing. A pull
 // request is judged by its merge result, and an apply by the branch's tip, so that a correction takes effect at once.
-// An entry that does not look like a typo may name a gate that a command's flag creates. It fails only the pull
-// requests that edit a declaration or an Op.
+// An entry that does not look like a typo may name a gate that a flag creates, so it fails only pull requests that edit
+// a declaration or an Op.
 func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, err error) {
 	if sel.Scope.Checkout == nil || sel.Scope.Checkout.Workspace == nil || !sel.Scope.Checkout.Workspace.Declaration.Identity.NeedsSigners() {
 		return nil, nil

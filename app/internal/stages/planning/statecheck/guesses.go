@@ -98,7 +98,7 @@ func fileAt(ctx context.Context, clone *git.Clone, commit, name string) lineage.
 		return file
 	}
 	text, _, err := clone.ReadFile(ctx, commit, name)
-	valid := err == nil // a link has no text
+	valid := err == nil // reading a symbolic link fails
 	if valid && file.Config {
 		file.Addresses, valid = tfscan.Addresses(name, text)
 	} else {

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// denyLostState objects to a plan that would leave the root's resources in another state. It makes even an empty plan
-// need an approval, which would otherwise pass no gate.
+// denyLostState objects to a plan that switches a root to a new state while its resources are in the old one. Even an
+// empty plan then needs an approval.
 func (c *checker) denyLostState(checked *Root) error {
 	c.planner.Deny(checked.Name, terraform.LostStateRule, lostState)
 	if !checked.Plan.NoChanges {

@@ -155,7 +155,7 @@ func (a *ageReader) hasCode(ctx context.Context, commit, name string) (bool, err
 		return false, err
 	case listed:
 		return a.listsCode(ctx, commit, name)
-	case a.checkedOut[commit] == nil: // git cannot list code in a Terragrunt stack or a submodule, or behind a link
+	case a.checkedOut[commit] == nil: // check out: git cannot list a stack's, submodule's or link's code
 		a.checkedOut[commit], err = a.codeInCheckout(ctx, commit)
 	}
 	return a.checkedOut[commit][name], err

@@ -143,7 +143,7 @@ func ComparesObjects(now *scoping.Scope, component string) bool {
 			continue
 		}
 		for _, root := range now.Components[component].Roots() {
-			// Terragrunt can generate an import block.
+			// A Terragrunt unit counts as importing, because it can generate an import block.
 			if now.Roots[root] == nil || !r.Old.HasState(now.StateOf(root)) || now.UnitOf(root) != nil || len(readCode(now.Scan, root).importing) > 0 {
 				return true
 			}

@@ -53,7 +53,8 @@ func (c *checker) checkShared(ctx context.Context, root string) error {
 		if own.Stored == nil || own.State == "" {
 			continue
 		}
-		// Only terraform init knows a location that comes from environment variables. It is slow, so run it only on a suspicion.
+		// Only terraform init can resolve a location from environment variables. It is slow, so run it for the other
+		// root only if the files give equal locations, or if this root's state already has resources.
 		suspect := equal || !own.Stored.Empty
 		if suspect && c.stateOf(ctx, other).State == own.State {
 			return SharedStateError(other, root)

@@ -41,8 +41,8 @@ func (c *checker) readObjects(ctx context.Context, roots []string) {
 	}
 }
 
-// checkTakenOver refuses to destroy a resource of a removed root if a new or importing root manages it too. For any
-// other root it adds an objection that can be waived, because the same ID can name two objects in different clusters or
+// checkTakenOver refuses to destroy a resource of a removed root if a new or importing root manages it too. If any
+// other root does, it only adds an objection that can be waived, because equal IDs may be in different clusters or
 // accounts.
 func (c *checker) checkTakenOver(checked *Root, other string, isNew bool) error {
 	shared := c.sharedWith(other, cmp.Or(checked.Plan.Stored, &terraform.Stored{}).Objects)

@@ -126,8 +126,8 @@ func (c *checker) mayDamage(checked *Root) bool {
 	return stored.Resources == 0 || len(stored.Destroys) > 0
 }
 
-// earlier returns the project at base, or nil if the changed files show that no root's state can have moved since. That
-// saves a checkout when an edit changes only resources in the file that has the backend.
+// earlier returns the project at base, or nil if the changed files show that no root's state can have moved since. It
+// compares the backend blocks first, which saves a checkout if an edit changed only resources in their file.
 func (c *checker) earlier(ctx context.Context, base string, roots []*Root) (*scanning.Scan, error) {
 	now := c.scope
 	clone := c.scope.Client.Clone
@@ -139,7 +139,7 @@ func (c *checker) earlier(ctx context.Context, base string, roots []*Root) (*sca
 		text, _, err := clone.ReadFile(ctx, base, file)
 		return text, err
 	}
-	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.IsDeclaration(file) } // a declaration may be a link to any other file
+	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.IsDeclaration(file) } // a declaration may link to any such file
 	if slices.ContainsFunc(files, mayDeclare) || slices.ContainsFunc(roots, func(checked *Root) bool {
 		return now.Roots[checked.Name] == nil || c.mayHaveMoved(checked.Name) || !now.Roots[checked.Name].HadState(files, old)
 	}) {
@@ -180,8 +180,9 @@ func (c *checker) check(ctx context.Context, checked *Root, before *scanning.Sca
 	return nil
 }
 
-// recorded returns what the ledger says about the states of the last applies. Fetching is slow, so it does that only if
-// a state is empty. It fetches a second time if the local copy has a record of such a root, which may be outdated.
+// recorded returns what the ledger says about the states of the last applies. Fetching is slow, so it reads the ledger
+// only if a root's state is empty. It fetches again if the local copy has a record of such a root, because that may be
+// outdated.
 func (c *checker) recorded(ctx context.Context) (record.States, error) {
 	if c.scope.History.States != nil || len(c.found) == 0 {
 		return *cmp.Or(c.scope.History.States, &record.States{}), nil

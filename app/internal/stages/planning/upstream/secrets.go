@@ -183,7 +183,7 @@ func SecretsIn(value digest.Value, outputs map[string]Outputs) []digest.Value {
 // value is not known here, the result is a single null, because the driver treats any entry as a sign of secrets.
 func Secrets(s *scoping.Scope, ref stepref.Ref, u Values) []digest.Value {
 	lookup := u.LookupAsText
-	if ref.Step().RootOf() != "" { // the Terraform driver hides such text itself, from Target.Repeats
+	if ref.Step().RootOf() != "" { // for a root, the driver hides embedded secrets through Target.Repeats
 		lookup = u.Lookup
 	}
 	var secrets []digest.Value
