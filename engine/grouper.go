@@ -24,20 +24,21 @@ type Grouper interface {
 	// Unended lists the group applies on this machine that have not written every member's state, whether they are running
 	// or were interrupted.
 	Unended() ([]UnendedGroup, error)
-	// Forget archives the journal of such an apply, after a user has confirmed that the members' states are correct.
+	// Forget archives the journal of an unfinished group apply, after a user has confirmed that the members' states are
+	// correct.
 	Forget(u UnendedGroup) error
 }
 
 // UnendedGroup is a group's apply that is still running, or was interrupted.
 type UnendedGroup struct {
 	Journal string // the path of the file with its states, for messages
-	Memo    []byte // as in its target
-	Err     error  // why it can't be read; then there is no Memo
+	Memo    []byte // the GroupTarget.Memo of the apply
+	Err     error  // why the journal cannot be read; Memo is then empty
 }
 
 // GroupTarget is everything that a driver needs to plan or apply a group.
 type GroupTarget struct {
-	Group string `json:"group"` // its name, a word
+	Group string `json:"group"` // the group's name, a single word
 	// Members are in dependency order. They share one set of credentials, and one complete worktree without a Base.
 	Members []GroupMember `json:"members"`
 	// RunDir is a private directory of this run and group, outside the worktree.
@@ -55,10 +56,10 @@ type GroupTarget struct {
 
 // GroupMember is one member of a group.
 type GroupMember struct {
-	Target Target `json:"target"` // its Vars lack the values of Reads
-	// Reads are the values that it gets from other members of the group.
+	Target Target `json:"target"` // Target.Vars lacks the values that Reads supplies
+	// Reads are the values that the member gets from other members of the group.
 	Reads []GroupRead `json:"reads"`
-	// After lists the members that it must apply after, although it reads nothing from them.
+	// After lists the members that must apply before this one, although it reads no output of theirs.
 	After []string `json:"after"`
 }
 
@@ -88,8 +89,8 @@ type PlannedGroup struct {
 	Fallbacks []GroupFallback `json:"fallbacks"`
 	// Digest identifies the plan of the whole group. It is also each member's PlanDigest.
 	Digest    digest.Digest   `json:"digest"`
-	Members   []PlannedMember `json:"members"`   // as in Target
-	NoChanges bool            `json:"noChanges"` // as Planned's, for all of them
+	Members   []PlannedMember `json:"members"`   // in the order of Target.Members
+	NoChanges bool            `json:"noChanges"` // no member has anything to apply
 	// File and Hash are as in Planned.
 	File   string `json:"file"`
 	Hash   string `json:"hash"`
@@ -99,16 +100,16 @@ type PlannedGroup struct {
 // PlannedMember is one member's part of a group's plan. Its addresses are those of the member's own root.
 type PlannedMember struct {
 	Member    string             `json:"member"`
-	Part      changeset.Part     `json:"-"` // as Planned's
+	Part      changeset.Part     `json:"-"` // as in Planned
 	NoChanges bool               `json:"noChanges"`
 	Code      terraform.RunsCode `json:"code"`
-	Moves     []string           `json:"-"` // as Planned's
-	Outputs   map[string]Output  `json:"-"` // as Planned's
+	Moves     []string           `json:"-"` // as in Planned
+	Outputs   map[string]Output  `json:"-"` // as in Planned
 	// Changes are what the plan does to its resources, no-ops left out.
 	Changes []PlannedChange `json:"changes"`
 	// State is the digest of the state that it was planned from. The apply is refused if that has changed.
 	State digest.Digest `json:"state"`
-	// Place names where that state is, as Planned.State does.
+	// Place identifies the location of the member's state, like Planned.State.
 	Place string `json:"-"`
 	// Stored, Details, Evidence, Warnings and Unhidden are as in Planned.
 	Unhidden *Planned            `json:"-"`
@@ -130,8 +131,8 @@ type GroupOutcome struct {
 	Unknown bool            `json:"unknown"`
 	Moved   bool            `json:"moved"`
 	Error   string          `json:"error"`   // for users; empty if every member succeeded
-	Members []MemberOutcome `json:"members"` // as in the target
-	Fault   error           `json:"-"`       // as Outcome's
+	Members []MemberOutcome `json:"members"` // in the order of the target's members
+	Fault   error           `json:"-"`       // the internal cause of Error, for the log
 }
 
 // MemberOutcome is how one member of a group ended.

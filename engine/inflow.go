@@ -2,7 +2,8 @@ package engine
 
 // Inflow describes the outputs of other roots that a root receives.
 type Inflow struct {
-	// Outputs omits those of a remote state that is not known to belong to a root of the project.
+	// Outputs lists the received outputs. It omits those read from a remote state that is not known to belong to one of
+	// the project's roots.
 	Outputs []Received `json:"outputs,omitempty"`
 	// SecretVariables reports that a variable gets a secret, or once did. Any value in the state may then derive from it.
 	SecretVariables bool `json:"secretVariables,omitempty"`
@@ -14,8 +15,8 @@ type Received struct {
 	// State is the address of a terraform_remote_state block, without instance keys, and Output one of its outputs.
 	State  string `json:"state,omitempty"`
 	Output string `json:"output,omitempty"`
-	// Name is COMPONENT.OUTPUT, and Hash the SHA-256 of the value. They are set unless State is. Hash is empty if
-	// the value cannot be read, or is Unknown until a member of the same group has applied.
+	// Name is COMPONENT.OUTPUT, and Hash the SHA-256 of the value. Both are set only if State is empty. Hash is empty
+	// if the value cannot be read, or is Unknown until a member of the same group has applied.
 	Name    string `json:"name,omitempty"`
 	Hash    string `json:"hash,omitempty"`
 	Unknown bool   `json:"unknown,omitempty"`

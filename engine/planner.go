@@ -14,11 +14,12 @@ import (
 
 // Target is everything that a driver needs to plan or apply one step.
 type Target struct {
-	Member string `json:"member"` // change-set member, the root's name for terraform-apply
+	Member string `json:"member"` // the step's name in the plan; for a root, the root's name
 	// Kind is the step's kind, and Input its fields with references resolved.
 	Kind  string                  `json:"kind,omitempty"`
 	Input map[string]digest.Value `json:"-"`
-	// Env and Project are where the step runs, for the commands that a message offers. Project is "" at the top.
+	// Env and Project name the step's environment and workspace project, for the commands that messages suggest.
+	// Project is "" for the top directory.
 	Env     string `json:"-"`
 	Project string `json:"-"`
 	// Instance names the pull request environment to deploy a separate copy for, or is empty.
@@ -36,7 +37,8 @@ type Target struct {
 	// Secrets are the sensitive outputs of other steps among the values of Vars. Terraform sees them as plain values,
 	// so the driver hides whatever may derive from them in the plan, and masks them in all logs.
 	Secrets []digest.Value `json:"-"`
-	// Inflow is for the plan of a root. Without it, any value may derive from Secrets.
+	// Inflow describes the outputs that a root receives, so that its plan hides only what may derive from a secret. If
+	// it is nil, any value may derive from Secrets.
 	Inflow *Inflow `json:"-"`
 	// CompareKey is the key for hashing hidden values, so that two plans can be compared without them. It may be empty.
 	CompareKey terraform.Key `json:"-"`
@@ -61,7 +63,7 @@ type Target struct {
 	// Ready is called just before the apply's process starts, which may be long after Apply was called. If it fails,
 	// nothing starts and Apply returns its error. It may be nil.
 	Ready func() error `json:"-"`
-	// UnpushedStates is told if the backend rejects the new state. It may be nil.
+	// UnpushedStates is notified if the backend rejects the new state. It may be nil.
 	UnpushedStates UnpushedStates `json:"-"`
 	// PlanOnly says that the plan will not be applied, so its files need not be saved.
 	PlanOnly bool `json:"-"`
@@ -107,7 +109,7 @@ type Target struct {
 	// Claimed maps the ID of each resource that another step declares to that step's name. It is slow, so a plan calls it
 	// only before it deletes something. It may be nil.
 	Claimed func(context.Context) (map[string]string, error) `json:"-"`
-	// Followed says that another environment names this one in its "after".
+	// Followed reports that another environment lists this one in its "after" setting, and so applies later.
 	Followed bool `json:"-"`
 	// Reuse lets a plan use the results of earlier plans. It is nil for a plan that shares nothing with others.
 	Reuse *Reuse `json:"-"`
@@ -227,8 +229,9 @@ func Tell(err error) error { return &Told{Err: err} }
 // Planner makes a plan and saves it. It changes nothing outside RunDir and the
 // worktree. A plan that fails returns a *Told.
 type Planner interface {
-	// Own lists the directories that a root's code may write to, so that each root can get its own copy. They are
-	// sorted, not nested, and behind no link. They and projectDir are relative to the checkout, so "." is all of it.
+	// Own lists the directories that a root's code may write to, so that each root can get its own copy. The list is
+	// sorted, no entry contains another, and none is reached through a symbolic link. The entries and projectDir are
+	// relative to the checkout, so "." is the whole checkout.
 	Own(checkout, projectDir string, root project.Root) ([]string, error)
 	// Parallel is how many plans are worth starting at once. More would only wait, each with its own copy of the
 	// files. 0 means no limit.
@@ -262,8 +265,8 @@ type Applier interface {
 	// Recover returns the outcome of an apply that an earlier process started. found is false if none was started in
 	// the run directory. If that directory is missing, the outcome is Unknown.
 	Recover(ctx context.Context, p Planned) (out Outcome, found bool, err error)
-	// Keeps reports whether this machine has the UnpushedState with an ID. If so, the driver does not plan its root until
-	// the backend has that state.
+	// Keeps reports whether this machine has the file of the UnpushedState with this ID. If so, the driver does not
+	// plan the state's root until the backend has that state.
 	Keeps(id string) (bool, error)
 }
 

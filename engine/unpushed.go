@@ -15,7 +15,8 @@ type UnpushedState struct {
 type UnpushedStates interface {
 	// Keep records a rejected state. It is called again whenever the driver finds the file still there.
 	Keep(ctx context.Context, s UnpushedState) error
-	// Void reports whether an administrator has unlocked the root. The file must then be ignored.
+	// Void reports whether an administrator has unlocked the root. The file with the rejected state must then be
+	// ignored.
 	Void(ctx context.Context, id string) (bool, error)
 	// Stored is called once the backend has the state, before the file is deleted. If it fails, the root is not planned.
 	Stored(ctx context.Context, id string) error

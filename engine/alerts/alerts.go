@@ -72,14 +72,15 @@ const (
 	Handled      Ending = "**Resolved:** chant has now processed it."
 )
 
-// Pull is the state of a pull request. A CI job knows only its own place, and leaves the rest zero.
+// Pull is the state of a pull request. A CI job knows only its own environment and project, and leaves the rest zero.
 type Pull struct {
 	Places []Place
 	// Planned reports that the pull request is open and its plans succeeded, and Closed that it is closed or merged.
 	Planned, Closed bool
-	// PastChecks reports that, in each unfinished place, an apply includes the merge.
+	// PastChecks reports that the merge no longer waits for CI checks: an apply includes it in each of the Places that
+	// has not finished.
 	PastChecks bool
-	// Finished reports that the pull request is merged, and that nothing more will happen in any place.
+	// Finished reports that the pull request is merged, and that nothing more will happen in any of its Places.
 	Finished bool
 	// Current has the markers of the alerts that are still true: about approvals that the pull request waits for, and
 	// about unread comments that block applies.
@@ -88,9 +89,9 @@ type Pull struct {
 
 // Place is the state of a merged pull request in one environment and project.
 type Place struct {
-	// Stops is the place's [StopPrefix], and Lease is the key of its lease.
+	// Stops is the [StopPrefix] of this environment and project, and Lease is the key of its lease.
 	Stops, Lease string
-	// Outcome says how the merge ended in this place. It is "" while more can still happen.
+	// Outcome says how the merge ended in this environment and project. It is "" while more can still happen.
 	Outcome Ending
 	// Applied are the roots that have applied.
 	Applied []string

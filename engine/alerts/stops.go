@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// StopPrefix starts the markers of the alerts about stopped roots in one place. A sequence number follows,
-// and then ROOT=REASON for each root. Both are hashed, because a name could end the HTML comment.
+// StopPrefix starts the markers of the alerts about stopped roots in one environment and project. A sequence number
+// follows, and then ROOT=REASON for each root. Both are hashed, because a name could end the HTML comment.
 func StopPrefix(number int, env, projectName string) string {
 	return fmt.Sprintf("%s%d:%s:%s ", stopped, number, env, projectName)
 }
@@ -71,8 +71,8 @@ func (s Set) NextStop(prefix string, reasons map[string]string) (marker string, 
 	return prefix + strings.Join(words, " ") + end, roots
 }
 
-// stopEnding ends an alert once each of its roots has applied or has a newer alert. A retry that is
-// still running ends none, so that the same failure does not notify twice.
+// stopEnding resolves an alert about stopped roots once each of them has applied or has a newer alert. A retry that is
+// still running resolves no alert, so that the same failure does not notify twice.
 func (s Set) stopEnding(marker string, at Place) Ending {
 	if at.Outcome != "" {
 		return at.Outcome

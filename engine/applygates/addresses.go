@@ -52,8 +52,9 @@ func Resolve(authors []string, owners map[string]string) []string {
 	return slices.Compact(resolved)
 }
 
-// MappedAuthors returns the entries of x-bot.authors on which d agrees with every earlier declaration that is still in
-// force. It leaves out accounts of other forges, which would exclude no approver.
+// MappedAuthors returns the x-bot.authors entries, from email address to user, on which d agrees with every declaration
+// in held: the earlier ones that are still in force. It omits accounts of other forges, because mapping an author to
+// one would exclude no approver.
 func MappedAuthors(loginOf func(principal string) (login string, ours bool), d *project.Declaration, held ...*project.Declaration) map[string]string {
 	owners := maps.Clone(d.Authors())
 	maps.DeleteFunc(owners, func(address, who string) bool {

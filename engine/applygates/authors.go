@@ -71,8 +71,8 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 	return []cover.Included{in}
 }
 
-// WithReaders adds to the result of Unapproved the roots that read an output which the merge changes. The merge's
-// approval does not cover the effect on them.
+// WithReaders extends unapproved, a result of Unapproved, with readers: the roots that read an output which merge m
+// changes. The merge's approval does not cover the effect on those roots.
 func WithReaders(unapproved []cover.Included, m record.Merge, readers []string) []cover.Included {
 	if len(readers) == 0 {
 		return unapproved

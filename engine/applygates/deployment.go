@@ -14,11 +14,11 @@ import (
 type Deployment struct {
 	// Carried has, by root, the merges that the deployment adds or undoes.
 	Carried map[string][]record.Merge
-	// Head is the deployed commit. Its authors are excluded if the roots carry no merge.
+	// Head is the deployed commit. Its authors are excluded if Carried has no merge.
 	Head record.Merge
 	// Approved are the merges that the deployment adds, and whose own approval is valid.
 	Approved []record.Merge
-	// Unreviewed are the merges that the roots moved past with an empty plan, so that nobody approved their code.
+	// Unreviewed are the deployed merges whose code nobody approved, because their plans were empty.
 	Unreviewed []cover.Included
 	// Unknown says why the authors are not known, and what to do. No gate opens then.
 	Unknown string

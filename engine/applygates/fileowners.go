@@ -27,9 +27,9 @@ func OwnedInputs(plan gate.Plan, rules []project.Rule) (owned map[string][]strin
 	return owned
 }
 
-// InputsByMerge divides a root's changed input files among the merges that are responsible for them. edited has the files
-// in each merge's diff. A file that merely stopped being an input is in no diff, so it goes to the merges whose records
-// list it, or else to the merges without an approval.
+// InputsByMerge returns, for each merge, which of a root's changed input files it is responsible for: those in its diff
+// (edited) or its record. Any other file, such as one that merely stopped being an input, is assigned to every merge
+// without an approval.
 func InputsByMerge(merges []record.Merge, edited [][]string, root string, changed []string) [][]string {
 	byMerge := make([][]string, len(merges))
 	rest := changed
@@ -45,8 +45,8 @@ func InputsByMerge(merges []record.Merge, edited [][]string, root string, change
 	return byMerge
 }
 
-// UnaskedOwners returns the code owners that an earlier merge's files need in a root, and whose approval a pull
-// request's plan does not ask for. Approving that plan cannot replace theirs.
+// UnaskedOwners returns the code owners who must approve an earlier merge's files in a root, but who need not approve a
+// pull request's plan. Approving that plan therefore cannot replace their approval.
 func UnaskedOwners(plan gate.Plan, rules []project.Rule, root string, files []string) []gate.Need {
 	asked := plan.NeedsByRules(root, project.FileOwners(rules, root, plan.ChangedInputs(root)))
 	needs := plan.NeedsByRules(root, project.FileOwners(rules, root, files))

@@ -14,7 +14,7 @@ type State string
 
 // The states of a gate.
 const (
-	Offered State = "offered" // it can be approved, but nobody is asked to
+	Offered State = "offered" // the gate can be approved, but chant asks nobody to
 	Closed  State = "closed"
 	Open    State = "open"
 )
@@ -46,7 +46,7 @@ type Gate struct {
 
 // Approval identifies the approved plan that opened a gate.
 type Approval struct {
-	// Digest differs from the gate's if an earlier plan covers what is left to apply.
+	// Digest is that of the approved plan. It differs from Gate.Digest if an earlier plan covers what is left to apply.
 	Digest digest.Digest `json:"digest"`
 	// Sources is the source hash that the approval named. Later checks need an approval with the same hash.
 	Sources string   `json:"sources,omitempty"`

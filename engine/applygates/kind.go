@@ -29,11 +29,11 @@ type Kind string
 // The kinds of gates.
 const (
 	Main      Kind = "main"      // the whole plan
-	Root      Kind = "root"      // one or all of the uncovered roots, where roots advance separately
-	Hotfix    Kind = "hotfix"    // a component's plan, ahead of the earlier environments
+	Root      Kind = "root"      // one or all of the roots that no approval covers, in an apply by root
+	Hotfix    Kind = "hotfix"    // a component's plan, to apply before the earlier environments have
 	Round     Kind = "round"     // members that were planned again with new inputs
 	Wave      Kind = "wave"      // a wave after the first
-	Component Kind = "component" // the members behind a gate step
+	Component Kind = "component" // the members that follow a component's gate step
 	Owners    Kind = "owners"    // a root's owners and waivers, in a run without a pull request
 	// Other is a name that the environment does not declare, such as one from a --gate flag.
 	Other Kind = "other"

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// carriedBy returns the commits that each member of a plan carries.
+// carriedBy returns, for each member of a plan, the commits that may affect it and that it has yet to apply.
 func (s Scope) carriedBy(doc *changeset.Document) map[string][]string {
 	carried := map[string][]string{}
 	for _, member := range MembersOf(doc) {
@@ -50,8 +50,9 @@ func (s Scope) approvedFor(commit string, members []string) bool {
 	return s.Settled != nil && s.Settled(commit)
 }
 
-// ApprovedAtGates returns the votes at gates that approve merge m for the given roots. Only roots that m affects and that
-// have yet to apply it matter. It returns nil if one of those lacks votes, or if there is no such root.
+// ApprovedAtGates returns the users' approvals, given at gates after the merge, that approve merge m for the given
+// roots. It checks only the roots that m affects and that have not applied it. It returns nil if there are none, or if
+// one of them lacks approvals.
 func ApprovedAtGates(s rootstate.Span, q rootstate.Quorum, m record.Merge, roots []string) (by rootstate.Votes) {
 	for _, root := range lists.Among(lists.Union(slices.Clone(m.Changed), m.Feeds), roots) {
 		if s.HasApplied(root, m.Commit) {
@@ -71,9 +72,9 @@ func WhollyApproved(m record.Merge) bool {
 	return m.Approved != nil && len(m.Uncovered) == 0 && len(Unapproved(m, true)) == 0
 }
 
-// ClearAuthors lets the authors of approved merges count as approvers at a later gate. A user who wrote every merge
-// that a member carries, or every merge that changes it through an output, still does not count, because nobody else
-// would have seen that change.
+// ClearAuthors sets Cleared on each approved merge, so that its authors count as approvers at a later gate. It does not
+// clear a user who wrote all of a member's unapplied merges (carried), or all merges that change the member through an
+// output (causes), because nobody else would have seen that change.
 func ClearAuthors(merges []cover.Included, carried, causes map[string][]string, approved func(commit string) bool) {
 	barred := map[string][]string{} // by commit
 	bar := func(some []cover.Included) {
@@ -84,7 +85,7 @@ func ClearAuthors(merges []cover.Included, carried, causes map[string][]string, 
 	for member, commits := range carried {
 		all := slices.DeleteFunc(slices.Clone(merges), func(m cover.Included) bool { return !slices.Contains(commits, m.Commit) })
 		own := slices.DeleteFunc(slices.Clone(all), func(m cover.Included) bool { return !m.Changed(member) })
-		if len(own) == 0 { // it changes only through other roots
+		if len(own) == 0 { // no merge edited the member itself
 			own = all
 		}
 		bar(own)

@@ -25,7 +25,7 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 	rule = s.WholeRule()
 	if rule != nil && s.ByRoot() {
 		rule = s.RootsRule(doc)
-		if kind.OfFirstPlan() { // a round applies as a whole
+		if kind.OfFirstPlan() { // a later round applies all its members together
 			rule.Carried = s.carriedBy(doc)
 		}
 	}
@@ -74,8 +74,8 @@ func (s Scope) WholeRule() *gate.ReviewRule {
 	return rule
 }
 
-// RootsRule is WholeRule for the members of doc in an apply by root, or for all if doc is nil. Only the merges
-// that they carry matter, and only a person who wrote all of those is excluded.
+// RootsRule is WholeRule for an environment whose roots apply separately. It looks only at the merges that the members
+// of doc (all, if doc is nil) have yet to apply, and excludes only a person who wrote all of them.
 func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	rule := &gate.ReviewRule{}
 	for _, m := range s.Merges {
@@ -102,8 +102,8 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	return rule
 }
 
-// QuorumRule returns the review rule that applies when approvals of different plans are added up for member m, or nil if
-// the setting is off. In an apply as a whole, it excludes the authors of every merge in the plan.
+// QuorumRule returns the review rule that applies when approvals of different plans are added up for member m, or nil
+// if the setting is off. If all roots apply together, it excludes the authors of every merge in the plan.
 func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.ReviewRule {
 	if !s.ReviewRules {
 		return nil
@@ -150,7 +150,7 @@ func (s Scope) ReviewedPulls(doc *changeset.Document) (numbers []int) {
 // UnreviewedIn returns the merges that the given members, or all if members is nil, have deployed without an approval.
 func (s Scope) UnreviewedIn(members []string) []cover.Included {
 	if s.Path == rootstate.Correction {
-		s.Commits = nil // its commit is deployed
+		s.Commits = nil // a drift correction's commit is already deployed
 	}
 	return s.Unreviewed(s.Idle, members)
 }

@@ -24,19 +24,20 @@ type Scope struct {
 	Repair *record.Repair
 	// Requester has the other names, such as former ones, of the user who asked for the Repair.
 	Requester []string
-	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If it is nil, none is.
+	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If the function
+	// is nil, no approval is valid.
 	Approved func(record.Merge) bool
 	// AtGates has the approvals at the gates of older commits. They approve the merges in their plans.
 	AtGates rootstate.Quorum
-	// Settled reports whether a stored report shows a commit as approved at gates. Pages use it instead of AtGates. It may
-	// be nil.
+	// Settled reports whether a stored report shows that a commit was approved at a gate after its merge. Web pages use
+	// it instead of AtGates. It may be nil.
 	Settled func(commit string) bool
 	// Unchanged returns the members whose code does not run in the apply's first plan. It is a function because it is slow
 	// for a large plan, and is nil until that plan is made.
 	Unchanged func() map[string]bool
 }
 
-// ByRoot reports whether roots advance separately. A release or a correction applies as a whole.
+// ByRoot reports whether roots advance separately. In a release or a drift correction, they always apply together.
 func (s Scope) ByRoot() bool { return s.Env.ByRoot && s.Path == rootstate.GreenApply }
 
 // KindOf returns the kind of a gate of the environment.
@@ -53,9 +54,9 @@ func (s Scope) OpAt(position int) string {
 	return project.OpGreen(s.Merges[position].Commit, s.Project)
 }
 
-// ApprovesPlan reports whether a record at the gates of the commit s.Merges[position] is an approval that can cover later
-// plans, as a pull request's does. In an apply as a whole, the newest commit's gates are decided by their digests instead,
-// except for hotfixes.
+// ApprovesPlan reports whether a gate record of the commit s.Merges[position] is an approval that can cover later
+// plans, as a pull request's approval does. If all roots apply together, that is true at the newest commit only for a
+// hotfix, because its other gates are decided by comparing digests.
 func (s Scope) ApprovesPlan(position int, line gate.Record) bool {
 	if !line.IsResolution() || line.PlanDigest.IsZero() || line.Environment != s.Env.Name {
 		return false
@@ -97,12 +98,12 @@ func (s Scope) Related(position int) (r gate.Related) {
 	return r
 }
 
-// RevokingOps returns the ops at which a revocation also ends an approval given at the commit at a position. doc is the
-// approved plan, and may be nil.
+// RevokingOps returns the ops (commits and pull requests) at which a revocation also ends an approval that was given at
+// the commit s.Merges[position]. doc is the approved plan, and may be nil.
 //
-// They are the ops of newer commits and of the pull requests in that plan, because users revoke there once they no
-// longer see the older gate. The commit's own op is included for an approval of a root's gate or of a pull request, so
-// that a revocation at the main gate ends it.
+// The result has the newer commits and the pull requests in that plan, because users revoke there once they no longer
+// see the older gate. For an approval of a root's gate or of a pull request, it also has the commit itself, so that a
+// revocation at the main gate ends that approval.
 func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Document) (ops []string) {
 	members := MembersOf(doc)
 	_, _, ofPull := project.PullOf(approval.Op)

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// WithVotes adds to a closed gate's verdict the users whose approval of another plan counts for all of the gate's
-// roots. counting has those votes by root.
+// WithVotes adds to a closed gate's verdict the users who approved another plan that covers all of the gate's roots.
+// counting has those approvals, by root.
 func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) gate.Verdict {
 	if v.Open || slices.Contains([]gate.Code{gate.CodeUnenforced, gate.CodeUnrecorded, gate.CodeUnknownInputs, gate.CodeUnknownAuthor}, v.Code) {
 		return v
@@ -24,7 +24,8 @@ func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) 
 			people = append(people, vote.Approval)
 		}
 	}
-	// Owners and waivers count only with an approval at a gate, so one is still needed however many others there are.
+	// Owners and waivers count only together with an approval given at a gate. So the gate still needs one, even if
+	// approvals of other plans reach the quorum.
 	needsApprovalAtGate := len(people) >= quorum && !atGate
 	if len(people) == len(v.Partial) || needsApprovalAtGate {
 		return v

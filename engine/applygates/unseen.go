@@ -11,9 +11,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// An owner rule for a resource type or an action asks its owners only about a plan that has such a change. If that
-// change has a sensitive or unknown ("unseen") value, only the code says what they approve. So code from a plan that
-// did not ask them must not be able to set that value.
+// An owner rule for a resource type or an action requires its owners only for a plan that has a matching change. If
+// that change has a sensitive or unknown ("unseen") value, the owners can judge it only by reading the code. So code
+// that they were never asked to approve must not be able to set that value.
 
 // rulesOfUnseen returns the owner rules for types or actions that select a change in the root with a sensitive or
 // unknown value.
@@ -55,8 +55,9 @@ func WhyOwnersLapse(approved *changeset.Document, others []cover.Other, fresh ga
 	return ""
 }
 
-// RequireOwnersOfUnseen protects the sensitive or unknown values that an owner rule guards in the fresh plan. Unless
-// the owners approved the root's current code, it marks each plan that did not ask them as lacking them.
+// RequireOwnersOfUnseen checks each owner rule that selects a change with a sensitive or unknown value in the fresh
+// plan. Unless the rule's owners approved the root's current code, it sets Lacks for that root in every approved plan
+// that did not require them.
 func RequireOwnersOfUnseen(plans []cover.Merge, fresh gate.Plan, rules []project.Rule) {
 	if !slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() }) {
 		return

@@ -97,7 +97,8 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 			}
 			for _, from := range x.originsOf(root, c.Pulls, merges) {
 				row.Approvers = c.Approvers
-				// List only this pull request's approvers, because the approver of another may have written this one.
+				// If several pull requests caused the change, list only this one's approvers, because the approver of
+				// another may have written this one.
 				if own := lists.Among(c.Approvers, from.approvers); len(c.Pulls) > 1 && len(own) > 0 {
 					row.Approvers = own
 				}

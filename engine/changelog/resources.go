@@ -117,8 +117,8 @@ func (s set) change(c *ResourceChange) {
 	}
 }
 
-// DecidingChanges reports which changes, oldest first, [ManagedResources] needs. It gives the same result without the
-// others, whatever later changes and plans there are.
+// DecidingChanges reports, for each of the changes (oldest first), whether [ManagedResources] needs it. Dropping the
+// others does not alter its result, whatever changes and plans are added later.
 func DecidingChanges(changes []ResourceChange) []bool {
 	needed := make([]bool, len(changes))
 	decided := map[string]bool{}

@@ -17,7 +17,7 @@ type index struct {
 
 	names   lineage.Names
 	merges  map[string]record.Merge   // by commit
-	pulls   map[int]origin            // by number
+	pulls   map[int]origin            // by pull request number
 	applies map[string][]record.Apply // by commit
 	runs    map[string][]int          // by commit
 	// reached has the commits at which the runs so far have applied each root.

@@ -169,7 +169,7 @@ func TestTheOrderOfPartsAndEntriesDoesNotMatter(t *testing.T) {
 	})
 }
 
-// The digest is written piece by piece; this builds its subject whole.
+// The digest is computed from a stream. This test builds the whole hashed value and compares the two digests.
 func TestTheDocumentDigestIsThatOfItsWholeSubject(t *testing.T) {
 	t.Parallel()
 	preview := planned("preview", "p.q")
@@ -281,8 +281,7 @@ func TestTheSummaryCountsAndNames(t *testing.T) {
 	}
 }
 
-// A hundred thousand entries are composed in a time that grows as their number
-// does: per entry at most 1.3 times that of ten thousand.
+// Composing should take linear time: the time per entry for 100,000 entries is at most 1.3 times that for 10,000.
 func benchmarkCompose(b *testing.B, entries int) {
 	b.Helper()
 	const members = 20
@@ -290,7 +289,7 @@ func benchmarkCompose(b *testing.B, entries int) {
 	for m := range parts {
 		addresses := make([]string, entries/members)
 		for i := range addresses {
-			// Far from sorted: a step that is prime to the count.
+			// Stepping by a prime that does not divide the count leaves the addresses far from sorted.
 			addresses[i] = fmt.Sprintf(`module.app["eu-%d"].aws_instance.web[%d]`, i%7, i*7919%len(addresses))
 		}
 		parts[m] = planned(fmt.Sprintf("estates/e%02d", m), addresses...)

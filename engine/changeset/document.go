@@ -58,8 +58,7 @@ type Member struct {
 	Holes        []Hole `json:"holes"`
 }
 
-// Hole is something the planner could not read or decide. The entries say
-// nothing about its address.
+// Hole is a part of a plan that the planning tool could not read or decide. No entry describes its address.
 type Hole struct {
 	Address string `json:"address"`
 	Type    string `json:"type,omitempty"`
@@ -69,7 +68,7 @@ type Hole struct {
 	Extra map[string]digest.Value `json:"-"`
 }
 
-// InputHole is the Type of a hole that stands for a read whose value is not known yet.
+// InputHole is the Type of a Hole for an upstream output whose value is not known yet.
 const InputHole = "input"
 
 // ReadsUnknown reports whether the member reads an output whose value is not known yet. An approval of the document

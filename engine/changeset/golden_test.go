@@ -81,7 +81,7 @@ func TestPublishedDocuments(t *testing.T) {
 	}
 }
 
-// The third published case composed; here every duplicate is refused.
+// The third published case has a duplicate member and expects no error. Compose refuses it too.
 func TestPublishedRefusals(t *testing.T) {
 	t.Parallel()
 	var v struct {

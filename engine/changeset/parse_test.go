@@ -116,8 +116,8 @@ func TestAnUnknownActionInADocumentIsAnError(t *testing.T) {
 	}
 }
 
-// A field of a later version is hashed as it stands, so its document verifies
-// here, and not once the field is changed or taken away.
+// A field that a later version adds is hashed unchanged. So its document verifies here, and stops verifying if the
+// field is changed or removed.
 func TestUnknownFieldsAreHashedAsTheyStand(t *testing.T) {
 	t.Parallel()
 	data, err := os.ReadFile("testdata/changeset-04-mixed.json")
@@ -139,7 +139,7 @@ func TestUnknownFieldsAreHashedAsTheyStand(t *testing.T) {
 	} {
 		changed := strings.Replace(text, change[0], change[1], 1)
 		if changed == text {
-			// The vector has none of these; the small document has.
+			// The published test vector lacks this text, so edit the small document instead.
 			changed = strings.Replace(compact(t, document(t)), change[0], change[1], 1)
 		}
 		signed := withDigestOf(t, changed)

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Workers plan such components apart, and their groups must be those of one machine.
+// Workers plan unrelated components separately, and must get the same groups as a single machine would.
 func TestUnrelatedComponentsDoNotChangeAGroup(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// large is n components with four edges each, a few of them of another kind, some
-// outputs without a value: one knot that has to be split in many places.
+// large returns n components with up to four dependencies each. A few have another step kind and some outputs are
+// unknown, so the one connected graph must be split in many places.
 func large(t fataler, n int) Input {
 	t.Helper()
 	components := make([]*project.Component, 0, n)
@@ -55,8 +55,8 @@ func large(t fataler, n int) Input {
 	return in
 }
 
-// The promise is half a second for selection, waves and composition of 5,000
-// components with 20,000 edges, and time linear in both.
+// The target is half a second for selection, waves and composition of 5,000 components with 20,000 edges, and time
+// linear in both.
 func BenchmarkSelectAndCompose(b *testing.B) {
 	for _, n := range []int{1_250, 5_000, 20_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

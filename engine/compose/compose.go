@@ -34,8 +34,8 @@ type Input struct {
 	// Unknown marks the outputs that are read and have no value yet, or that their component's plan changes. Compose again
 	// as more become known.
 	Unknown map[report.UnknownInput]bool
-	// Overlaid lists, by component, the steps that are planned with the planned new values of what they read. They are not
-	// holes.
+	// Overlaid lists, by component, the steps that are planned with the new output values from their upstreams' plans.
+	// These steps need not wait for a later round.
 	Overlaid map[string][]int
 	// Canary components run first, by themselves.
 	Canary []string

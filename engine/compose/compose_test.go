@@ -172,7 +172,7 @@ func TestWays(t *testing.T) {
 	t.Parallel()
 	in := everything(t, estate(t,
 		"net terraform-apply", "app terraform-apply net", // a group
-		"chart kubectl-apply net", "queue cfn-deploy net", // a hole and a preview
+		"chart kubectl-apply net", "queue cfn-deploy net", // one waits for a later round, and one gets a preview
 		"two kubectl-apply,cfn-deploy net.id", "job kubectl-apply net.cidr", "gated terraform-apply,gate net",
 	))
 	in.Unknown = unknown("net.id")

@@ -42,7 +42,7 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 	for i, c := range g.components {
 		kind := g.wouldBe(i)
 		linked := len(g.reads[i]) + len(g.readers[i])
-		if g.in.Refused[c.Name].Kind == report.FallbackEngine { // it may read through its own tool
+		if g.in.Refused[c.Name].Kind == report.FallbackEngine { // its tool may read its dependencies' outputs
 			linked += len(g.deps[i]) + len(g.followers[i])
 		}
 		if kind == "" || g.cluster[i] != alone || linked == 0 {

@@ -19,9 +19,9 @@ type grouping struct {
 	components []*project.Component
 	number     map[string]int
 	orders     graph.Order
-	deps       [][]int // what each follows within its order
+	deps       [][]int // dependencies with the same order setting
 	followers  [][]int
-	reads      [][]int // those whose outputs it reads
+	reads      [][]int // the components whose outputs each one reads
 	readers    [][]int
 	// stepKinds caches the kinds of each component's steps, which every pass needs.
 	stepKinds [][]string
@@ -30,7 +30,7 @@ type grouping struct {
 	kind []string // the step kind it can group by, "" for none
 	// cluster has, for each component, the lowest number among those that it is grouped with.
 	cluster []int
-	level   []int // within one refinement, see refine
+	level   []int // used only during one call of refine
 	// between has, for each component, the component outside its cluster that caused the cluster to split, or the value
 	// alone.
 	between []int

@@ -9,9 +9,9 @@ import (
 )
 
 // Moved returns the outputs that are read and will not keep a current value: those in in.Unknown, those that their
-// component's plan changes, and all outputs of a component that is itself a hole. moves has the dotted paths of the
-// outputs that each component's plan changes. Compose again with the result, so that their readers outside the group
-// become holes.
+// component's plan changes, and all outputs of a component that cannot be planned yet. moves has the dotted paths of
+// the outputs that each component's plan changes. Compose again with the result, so that their readers outside the
+// group wait for a later round.
 func (c Composition) Moved(in Input, moves map[string][]string) (map[report.UnknownInput]bool, error) {
 	g, err := newGrouping(in)
 	if err != nil {
@@ -24,7 +24,7 @@ func (c Composition) Moved(in Input, moves map[string][]string) (map[report.Unkn
 		}
 	}
 	moved, hole := map[report.UnknownInput]bool{}, map[string]bool{}
-	for _, reader := range g.components { // each after those it reads
+	for _, reader := range g.components { // in run order, so upstreams come first
 		for _, read := range reader.Reads() {
 			_, selected := g.number[read.Component]
 			if read.Step < 0 || selected && group[reader.Name] != "" && group[reader.Name] == group[read.Component] {

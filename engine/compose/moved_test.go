@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// What its upstream's plan moves is an unknown input of a reader outside the group.
+// An output that an upstream's plan changes is an unknown input of a reader outside the group.
 func TestWhatAPlanMovesIsUnknownToItsReadersOutsideTheGroup(t *testing.T) {
 	t.Parallel()
 	chain := []string{"net " + apply, "app " + apply + " net", "web " + apply + " app"}

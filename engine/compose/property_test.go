@@ -13,8 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// drawInput makes a graph without cycles in which most could group, and what may
-// keep some from it.
+// drawInput draws an acyclic graph in which most components could be grouped, and settings that prevent it for some.
 func drawInput(t *rapid.T) Input {
 	var written []string
 	n := rapid.IntRange(0, 12).Draw(t, "components")
@@ -122,9 +121,8 @@ func groupsAreConnectedThroughReads(t *rapid.T, c Composition, byName map[string
 	}
 }
 
-// wavesAreInOrder: each component once, after what it follows, a group as one, and
-// no later than that asks for. Such waves exist only where the graph in which each
-// group is one has no cycle.
+// wavesAreInOrder checks that each component is in one wave, the first after its dependencies, and that a group shares
+// a wave. Such waves exist only if the graph has no cycle when each group is taken as one node.
 func wavesAreInOrder(t *rapid.T, c Composition, byName map[string]*project.Component) {
 	wave := map[string]int{}
 	for k, names := range c.Waves {
@@ -195,9 +193,8 @@ func everyWouldBeMemberIsAccounted(t *rapid.T, c Composition, byName map[string]
 	}
 }
 
-// whatNoPathLeavesIsOneGroup: where nothing outside follows one of those connected
-// and is followed by another, and none waits for a value from outside, they all are
-// one group.
+// whatNoPathLeavesIsOneGroup checks that components connected by reads form one group, unless a dependency path leaves
+// them and returns, or one of them reads an unknown value from outside.
 func whatNoPathLeavesIsOneGroup(t *rapid.T, in Input, c Composition, byName map[string]*project.Component) {
 	may := func(name string) bool {
 		_, refused := in.Refused[name]
@@ -231,17 +228,17 @@ func whatNoPathLeavesIsOneGroup(t *rapid.T, in Input, c Composition, byName map[
 	}
 }
 
-// leaves: a path leads out of the cluster and back, groups counted as one.
+// leaves reports whether a dependency path leads out of the cluster and back, with each group taken as one node.
 func leaves(cluster []string, byName map[string]*project.Component) bool {
-	outside := map[string]bool{} // follows a member, by a path outside
+	outside := map[string]bool{} // the components outside the cluster that depend on a member
 	for range byName {
 		for name, one := range byName {
 			if slices.Contains(cluster, name) {
 				continue
 			}
 			together := []string{name}
-			// Two clusters that wait for each other are both split; the other is taken
-			// as one whether or not it was.
+			// Two clusters that depend on each other are both split. So treat the components of this kind outside the
+			// cluster as one node, whether or not they were split.
 			for other, o := range byName {
 				if o.Steps()[0].Kind == one.Steps()[0].Kind && !slices.Contains(cluster, other) {
 					together = append(together, other)

@@ -4,7 +4,7 @@ import "slices"
 
 // waves divides the selection into waves, with each cluster in one, and the canaries first.
 func (g *grouping) waves() [][]string {
-	waiting := make([]int, len(g.components)) // dependencies outside, by what stands for it
+	waiting := make([]int, len(g.components)) // by node, the dependencies outside its cluster
 	members := make([][]int, len(g.components))
 	canary := make([]bool, len(g.components))
 	for i, c := range g.components {

@@ -7,9 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 )
 
-// covering is a green commit that carries merges, each of which planned some of the
-// members, and the plan of all members there. The last tenth of the members no merge
-// planned: they are looked for in every one.
+// covering returns approved merges, each of which planned some of the members, and a fresh plan of all members. No
+// merge planned the last tenth of the members, so Decide must search every merge for them.
 func covering(t fataler, merges, members, each, entries int) ([]Merge, Side) {
 	t.Helper()
 	name := func(i int) string { return fmt.Sprintf("estates/e%03d", i) }
@@ -35,7 +34,7 @@ func covering(t fataler, merges, members, each, entries int) ([]Merge, Side) {
 	return newest, side(t, parts...)
 }
 
-// The promise is a second for 1,000 merges over 200 members.
+// The target is a second for 1,000 merges over 200 members.
 func BenchmarkDecide(b *testing.B) {
 	for _, c := range []struct{ merges, members, each, entries int }{
 		{1_000, 200, 5, 50}, {1_000, 200, 150, 5}, {250, 50, 5, 50},

@@ -30,8 +30,8 @@ type Merge struct {
 	Commit   string
 	Op, Gate string
 	Digest   digest.Digest // what was approved
-	// Revoked reports that the approval is not valid, and Invalid says why. It covers nothing, but older approvals are
-	// still not used in its place, so that revoking can never allow more.
+	// Revoked reports that the approval is not valid, and Invalid says why. A revoked approval covers nothing. Older
+	// approvals are not used in its place, so that revoking can never allow more.
 	Revoked bool
 	Invalid string
 	// AtGate marks a plan that was approved after the merge, at the gate of an earlier commit. If it does not cover a
@@ -41,7 +41,7 @@ type Merge struct {
 	Partial bool
 	// History explains, by member, a source that is not the approved one.
 	History map[string]History
-	// Held says, by member, which hold stopped the member after this approval was given.
+	// Held says, by member, why the member was stopped after this approval was given, as by a failure or a cancel.
 	Held map[string]string
 	// Lacks says by member which owner, waiver or approval of other code this plan lacks.
 	Lacks map[string]string
@@ -55,8 +55,8 @@ type Merge struct {
 	Includes  []Included
 	Approvers []string
 	Quorum    int
-	// Reviewers are counted instead of Approvers for an included merge that is marked Deployed. They also have the authors
-	// who approved; see gate.Verdict.
+	// Reviewers are the Approvers plus the authors who approved; see gate.Verdict. They are counted instead of
+	// Approvers for a merge in Includes that is marked Deployed.
 	Reviewers []string
 	// Timestamp is the time of the approval. OnTopOf lists the earlier commits whose unapplied changes the plan also shows.
 	Timestamp string
@@ -68,7 +68,7 @@ type Merge struct {
 	Applied func(member string) []Applied
 	Side
 
-	older []*Merge // the plans that add up with this one
+	older []*Merge // older approved plans that count together with this one; see Sum
 	// lapsed are the members that are in Lacks because an approval that this merge relied on is no longer valid.
 	lapsed []string
 }
@@ -79,7 +79,7 @@ type Included struct {
 	Commit  string
 	Authors []string
 	Members []string // those whose inputs it changed; nil means any
-	// Deployed reports that the merge had nothing to apply, so its roots moved past it without an approval.
+	// Deployed reports that the merge had nothing to apply, so it counts as deployed although nobody approved it.
 	Deployed bool
 	// Cleared are the Authors who still count as approvers, because the merge has a valid approval of its own.
 	Cleared []string
@@ -152,7 +152,7 @@ func byMember(approved []Merge) (plans map[string][]*Merge, unreadable *Merge) {
 
 func decideMember(approved []*Merge, unreadable *Merge, now memberPlan) Verdict {
 	var newest Verdict
-	var code *Merge // has no changes, and approves the fresh code
+	var code *Merge // a newer approval with no changes and the fresh source
 	for _, m := range approved {
 		then := m.plan(now.Member.Member)
 		v := m.judge(then, now, code)
@@ -200,7 +200,8 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 	if v := m.unwaived(now, code); v.Status != "" {
 		return v
 	}
-	// Check holds last, because ending a hold does not help a member that is uncovered anyway.
+	// Check holds (stops after a failure or a cancel) last, because ending one does not help a member that is uncovered
+	// anyway.
 	for _, plan := range append([]*Merge{m}, m.older...) {
 		if why := plan.Held[now.Member.Member]; why != "" {
 			return refuse(CodeHeld, why)
@@ -240,7 +241,7 @@ func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {
 	if !fresh.Has(shown) {
 		approved.Sources = map[string]string{}
 		for member := range fresh.Sources {
-			approved.Sources[member] = shown // "" is unknown, and any other text differs
+			approved.Sources[member] = shown // "" means an unknown source; any other text, a different one
 		}
 	}
 	return ByApproved(approved, fresh, nothing)

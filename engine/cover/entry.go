@@ -20,8 +20,8 @@ type change struct {
 	// computed and stable are as in terraform.ResourceEvidence.
 	computed digest.Value
 	stable   string
-	// hasEvidence and attempted are true of the whole plan. An empty values field does not mean that evidence is missing,
-	// because the document may show everything.
+	// hasEvidence and attempted describe the whole plan, not this change. A change can have no stored values although
+	// hasEvidence is set, because the document may show everything.
 	hasEvidence, attempted bool
 	// created is the hash of the object that applying this change created. earlier are the changes to the same address by
 	// merges that applied first.
@@ -150,7 +150,7 @@ func otherObject(then, now change) string {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
-	if approved == terraform.ObjectHash(now.Address, now.object) { // earlier releases hid every ID in a reader of a secret
+	if approved == terraform.ObjectHash(now.Address, now.object) { // earlier releases hashed this ID
 		return ""
 	}
 	if approved != "" && now.object != "" && approved != now.object {

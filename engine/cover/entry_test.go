@@ -111,7 +111,7 @@ func TestAttributes(t *testing.T) {
 	})
 }
 
-// soundness: approved A to B; meanwhile the live value became C.
+// A change from A to B was approved, and the live value has since become C.
 func TestTheLiveValueMovedMeanwhile(t *testing.T) {
 	t.Parallel()
 	up := func(a changeset.Attribute) []changeset.Entry {

@@ -19,7 +19,7 @@ func (s Side) ChangedInputs(member string) []string {
 	return nil
 }
 
-// WithChangedInputs returns the side with other changed inputs, by member.
+// WithChangedInputs returns a copy of the plan with its changed input files replaced, by member.
 func (s Side) WithChangedInputs(changed map[string][]string) Side {
 	if len(changed) == 0 && s.Evidence[changedKey] == nil {
 		return s

@@ -26,8 +26,8 @@ func (m *Merge) appliedPlans(member string) (plans []memberPlan) {
 	return plans
 }
 
-// followsUp reports whether now is the in-place update that is left of an approved change, after an earlier merge has
-// applied its own change to the same resource.
+// followsUp reports whether now, an in-place update, is what remains of the approved change then, after an earlier
+// merge has applied its own change to the same resource.
 func followsUp(then, now change) bool {
 	if now.Action != changeset.Update || len(then.earlier) == 0 {
 		return false

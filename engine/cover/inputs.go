@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// WithInputs returns a fresh side that knows the hashes of the upstream outputs that each member has read,
-// by component.output. They are compared with the overlays of approved plans, and are never stored.
+// WithInputs returns a copy of a fresh plan with the hashes of the upstream outputs that each member has read, by
+// component.output. They are compared with the values that the approved plans were made with, and are never stored.
 func (s Side) WithInputs(byMember map[string]map[string]string) Side {
 	s.inputs = byMember
 	return s
@@ -28,8 +28,9 @@ func (p memberPlan) input(name string) string {
 	return p.inputs[name]
 }
 
-// otherInputs names an overlaid upstream output whose current value no approved plan had, or returns "". Equal changes
-// prove nothing then, because the value may feed a provider or a provisioner.
+// otherInputs names an upstream output whose current value differs from the planned value that the approved plans were
+// made with, or returns "". Equal changes prove nothing in that case, because the value may feed a provider or a
+// provisioner.
 func otherInputs(then, now memberPlan, pending []memberPlan) string {
 	approved := append([]memberPlan{then}, pending...)
 	bound := map[string]bool{}

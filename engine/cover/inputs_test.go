@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// reader returns a plan of app that creates some resources. With a value, it has that as its overlay of net.cidr.
+// reader returns a plan of app that creates some resources. overlay, unless empty, is the planned value of net.cidr
+// that it read.
 func reader(t *testing.T, overlay string, creates ...string) Side {
 	t.Helper()
 	var entries []changeset.Entry

@@ -88,7 +88,7 @@ func exactlyEqual(then, now []changeset.Inexact) (exact bool, reason string) {
 		index[x] = true
 		exact = exact && !x.Sensitive
 	}
-	for _, x := range now { // an equal list is as exact as the approved one
+	for _, x := range now { // each fresh number must be among the approved ones
 		if !index[x] {
 			return false, fmt.Sprintf("`%s` of `%s` differs from the approved number by less than the digest's precision", x.Path, x.Address)
 		}

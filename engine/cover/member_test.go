@@ -137,8 +137,7 @@ func TestAnEqualDigestWithoutSources(t *testing.T) {
 	runCases(t, cases)
 }
 
-// soundness: a subset of the approved plan is worse than all of it (public access
-// block removed).
+// Part of an approved plan can be worse than all of it, such as a bucket without its public access block.
 func TestASubsetIsCoveredOnlyUnderAnEqualSource(t *testing.T) {
 	t.Parallel()
 	both := []changeset.Entry{

@@ -18,7 +18,7 @@ func (s Side) Objections(member string) []terraform.Objection {
 	return nil
 }
 
-// WithoutDenials returns the side as if every policy had passed.
+// WithoutDenials returns a copy of the plan without its policy denials.
 func (s Side) WithoutDenials() Side {
 	return s.withEvidence(func(_ string, e *terraform.Evidence) {
 		e.Objections = slices.DeleteFunc(slices.Clone(e.Objections), terraform.Objection.ByPolicy)
@@ -69,7 +69,7 @@ func (s Side) Idle(member string) bool { return s.plan(member).idle() }
 // Fingerprint is equal for two plans of a member that have the same code and effects, whatever the other members do.
 func (s Side) Fingerprint(member string) string {
 	p := s.plan(member)
-	p.Member.PlanDigest = nil // in a group it is also the other members'
+	p.Member.PlanDigest = nil // in a group, the digest also covers the other members
 	part := changeset.Document{Members: []changeset.Member{p.Member}, Entries: p.Entries, SideEffects: p.SideEffects, Inexact: p.Inexact}
 	evidence := Side{Sources: map[string]string{member: p.source}, Evidence: map[string]*terraform.Evidence{member: p.evidence}}.withoutStable().Hash()
 	text, err := json.Marshal(part)

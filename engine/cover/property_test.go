@@ -118,8 +118,8 @@ func TestFewerChangesStayCovered(t *testing.T) {
 	})
 }
 
-// Whatever is covered under another source is covered under an equal one, and
-// nothing is covered under another source but an equal digest.
+// A plan that is covered with a different source is also covered with an equal one. With a different source, only a
+// plan with an equal digest is covered.
 func TestAnotherSourceOnlyCoversLess(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -135,8 +135,7 @@ func TestAnotherSourceOnlyCoversLess(t *testing.T) {
 	})
 }
 
-// I1, the part of it that plans can show: under an equal source and another
-// digest, no known value that was not approved is ever covered.
+// With an equal source and a different digest, a known value that was not approved is never covered.
 func TestNoKnownValueIsCoveredThatNobodySaw(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -180,7 +179,7 @@ func anyMerges(t *rapid.T) []Merge {
 	return merges
 }
 
-// I14: taking an approval back never covers more, so giving it never uncovers.
+// Revoking an approval never covers more, so giving one never covers less.
 func TestMoreRevocationsNeverCover(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -146,8 +146,9 @@ func Shows(doc *changeset.Document, member string) bool {
 	return planned && notComparable(m, m) == ""
 }
 
-// LoseReliance records that the approval of op, on which this merge relied for code that its own plan did not show, is
-// no longer valid. It affects only the members whose merged source differs from the one that was shown.
+// LoseReliance records that the approval of op, another pull request or commit, is no longer valid. This merge relied
+// on it for code that its own plan did not show. Only the members whose merged source differs from the shown one lose
+// their approval.
 func (m *Merge) LoseReliance(op string, shown, merged map[string]string) {
 	lacks := map[string]string{}
 	maps.Copy(lacks, m.Lacks)

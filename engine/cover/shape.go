@@ -14,9 +14,9 @@ import (
 // contains a stand-in is marked unknown, so the preview holds for any real values. It is approved like any other plan.
 type PlanShape struct{ changeset.Part }
 
-// NewShape returns the shape of a plan. standIns are the unique strings that were used for the missing values. It fails
-// if one appears anywhere but in a new attribute value, such as in a resource's address, because the real value would
-// then give other changes.
+// NewShape returns a preview of a plan, in which the values that contain a placeholder are unknown. standIns are the
+// unique placeholders that were used for the missing values. It fails if one appears anywhere but in a new attribute
+// value, such as in a resource's address, because the real value would then give other changes.
 func NewShape(plan changeset.Part, standIns []string) (PlanShape, error) {
 	if slices.Contains(standIns, "") {
 		return PlanShape{}, errors.New("the placeholder for a value is an empty string, which cannot be distinguished from real values")
@@ -68,13 +68,13 @@ func (s *PlanShape) setDigest() error {
 	return err
 }
 
-// ShapeIn returns the shape that an approved document has for a previewed member.
+// ShapeIn returns the preview that an approved document has for a member that was planned with placeholders.
 func ShapeIn(doc *changeset.Document, member string) (shape PlanShape, there bool) {
 	part, there := partOf(doc, member)
 	return PlanShape{part}, there
 }
 
-// Covers reports whether the plan with the real values does what the shape showed, and if not, why. The caller must
+// Covers reports whether the plan with the real values does what the preview showed, and if not, why. The caller must
 // ensure that both have the same source. Unlike in Decide, a missing change is a difference too: no partial apply
 // explains it, so the real value made it disappear.
 func (s PlanShape) Covers(plan changeset.Part) (ok bool, reason string) {

@@ -34,7 +34,6 @@ func shapeOf(t fataler, p changeset.Part, standIns ...string) PlanShape {
 	return s
 }
 
-// What conformance keeps.
 func TestShapeCovers(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -120,7 +119,7 @@ func TestAStandInMayReachOnlyWhatAChangeWrites(t *testing.T) {
 	}
 }
 
-// Wherever in a value a stand-in is, the value is not known; where none is, it stays.
+// A value that contains a stand-in at any depth becomes unknown. Any other value stays as it is.
 func TestAStandInIsFoundAnywhereInAValue(t *testing.T) {
 	t.Parallel()
 	for value, known := range map[string]bool{
@@ -137,15 +136,14 @@ func TestAStandInIsFoundAnywhereInAValue(t *testing.T) {
 		}
 		p := previewed(t, standIn)
 		p.Entries[0].Attributes[0].After = v
-		p.SideEffects = []changeset.SideEffect{effect("action.x", "a.x", "after_create")} // which it is not in
+		p.SideEffects = []changeset.SideEffect{effect("action.x", "a.x", "after_create")} // without a stand-in
 		if a := shapeOf(t, p, standIn).Entries[0].Attributes[0]; a.Unknown == known || known != digest.Equal(a.After, v) {
 			t.Errorf("%s: %+v", value, a)
 		}
 	}
 }
 
-// What the document of a run says of the member is the shape, and its digest that of
-// no plan.
+// A document stores the preview (the shape) as the member's plan, under a digest that no real plan has.
 func TestTheDocumentHoldsTheShape(t *testing.T) {
 	t.Parallel()
 	shape := shapeOf(t, previewed(t, standIn), standIn)
@@ -168,7 +166,7 @@ func TestTheDocumentHoldsTheShape(t *testing.T) {
 	}
 }
 
-// The shape, and so what an approval binds, is the same for any stand-in.
+// A preview, and so its approval, does not depend on which placeholder was used.
 func TestAShapeIsTheSameForAnyStandIn(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -181,7 +179,7 @@ func TestAShapeIsTheSameForAnyStandIn(t *testing.T) {
 	})
 }
 
-// A shape covers no more than an approval of the same entries would.
+// An approved preview covers no more than an approved plan with the same entries would.
 func TestAShapeCoversNoMoreThanAnApprovedPlan(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -14,16 +14,16 @@ type Side struct {
 	Doc *changeset.Document
 	// Sources hash the files and settings. A member that is missing, or "", equals no source.
 	Sources map[string]string
-	// SourcesV1 is Sources in version 1 of the hash, for approvals that were recorded with
-	// it. Only the fresh side needs it.
+	// SourcesV1 is Sources in version 1 of the hash, for approvals that were recorded with it. Only a fresh plan needs
+	// it.
 	SourcesV1 map[string]string
-	// SameCode has, for the fresh side, the sources that differ from Sources only in comments and layout.
+	// SameCode has, for a fresh plan, the sources that differ from Sources only in comments and layout.
 	SameCode map[string][]string
 	// Evidence is missing for a kind whose document shows everything, and in approvals that
 	// earlier releases stored.
 	Evidence map[string]*terraform.Evidence
-	// Code is what a plan executes. It decides only for an approval that names no source. A member
-	// that is missing may run anything.
+	// Code lists, by member, what a plan executes. It is compared only if an approval has no source hash. A member that
+	// is missing may run anything.
 	Code map[string]terraform.RunsCode
 	// Attempted reports that an apply has started under this approval and has not finished.
 	Attempted bool
@@ -50,7 +50,7 @@ func (s Side) Hash() string {
 	return hashOf("chant-sources-3", map[string]digest.Value{"sources": digest.StringOf(sources), "evidence": evidence})
 }
 
-// Has reports whether an approval's hash is the side's, in any version.
+// Has reports whether hash, from an approval, equals the plan's Hash in the format of this or an earlier release.
 func (s Side) Has(hash string) bool {
 	if hash == "" {
 		return false
@@ -64,7 +64,7 @@ func (s Side) Has(hash string) bool {
 	return len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash)
 }
 
-// hasOldHash reports whether an earlier release would have given the side this hash. A hash does not say which release
+// hasOldHash reports whether an earlier release would have given the plan this hash. A hash does not say which release
 // made it, and cannot be converted, so each form is tried.
 func (s Side) hasOldHash(hash string) bool {
 	if hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) {
@@ -112,7 +112,7 @@ func hashOf(kind string, fields map[string]digest.Value) string {
 	return d.String()
 }
 
-// WithSources returns the side as if some members had been planned from other sources.
+// WithSources returns a copy of the plan as if some members had been planned from other sources.
 func (s Side) WithSources(sources map[string]string) Side {
 	merged := make(map[string]string, len(s.Sources))
 	maps.Copy(merged, s.Sources)
@@ -121,12 +121,12 @@ func (s Side) WithSources(sources map[string]string) Side {
 	return s
 }
 
-// WithDownloads returns the side with each member's downloads replaced.
+// WithDownloads returns a copy of the plan with each member's downloads replaced.
 func (s Side) WithDownloads(replace func(member string, own []terraform.Download) []terraform.Download) Side {
 	return s.withEvidence(func(member string, e *terraform.Evidence) { e.Downloads = replace(member, e.Downloads) })
 }
 
-// memberPlan is what a side says about one member.
+// memberPlan is one member's part of a Side, with its source and evidence.
 type memberPlan struct {
 	changeset.Part
 

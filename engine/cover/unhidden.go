@@ -18,7 +18,7 @@ type unhidden struct {
 	evidence *terraform.Evidence
 }
 
-// WithUnhidden returns the side with the part and the evidence that one member had before copies of sensitive
+// WithUnhidden returns a copy of the plan with the part and the evidence that one member had before copies of sensitive
 // values were hidden. They are only compared, and never stored or quoted.
 func (s Side) WithUnhidden(part changeset.Part, evidence *terraform.Evidence) Side {
 	all := map[string]unhidden{part.Member.Member: {entries: part.Entries, evidence: evidence}}
@@ -27,7 +27,7 @@ func (s Side) WithUnhidden(part changeset.Part, evidence *terraform.Evidence) Si
 	return s
 }
 
-// BeforeHiding returns the side with copies of sensitive values restored and its digest recomputed, to match approvals
+// BeforeHiding returns the plan with copies of sensitive values restored and its digest recomputed, to match approvals
 // that were stored that way. ok is false if nothing was hidden. The result contains secrets.
 func (s Side) BeforeHiding() (_ Side, ok bool) {
 	if len(s.unhidden) == 0 || s.Doc == nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// keepHolds is Keep for an environment's holds. Others may add a freeze, but not end one. The other kinds of hold
-// belong to the host that applies.
+// keepHolds is Keep for the file of an environment's holds, the records that stop roots. Others may add a freeze, but
+// not end one. Only the host that applies may change the other kinds of hold.
 func (c Claims) keepHolds(env string, own []byte, change Change) []byte {
 	after, err := record.ParseHolds(change.After)
 	if err != nil {

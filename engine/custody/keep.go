@@ -37,12 +37,13 @@ func (c Claims) Guards(path string) bool {
 	return false
 }
 
-// Keep returns the version of a file that the server believes after a change. own is the one that it believed before.
+// Keep returns the version of a file that the server accepts after another writer changed it. own is the version that
+// it accepted before.
 func (c Claims) Keep(own []byte, change Change) []byte {
 	if !c.Guards(change.Path) {
 		return change.After
 	}
-	if change.Path == record.AccountsPath { // another name can only keep someone from approving
+	if change.Path == record.AccountsPath { // an added name can only exclude an approver
 		return keepLines(own, change, func(_, line []byte) []byte { return line })
 	}
 	switch dir, env := record.Locate(change.Path); dir {
@@ -65,8 +66,8 @@ func (c Claims) Keep(own []byte, change Change) []byte {
 	return own
 }
 
-// keepRepair is Keep for the record of a repair. The only change that it believes is that a drift check has found nothing
-// left to correct, which ends the repair.
+// keepRepair is Keep for the record of a repair. The only change that it accepts is that a drift check has found
+// nothing left to correct, which ends the repair.
 func keepRepair(own []byte, change Change) []byte {
 	ours, ourErr := record.ParseRepair(own)
 	theirs, theirErr := record.ParseRepair(change.After)
@@ -82,9 +83,9 @@ func keepRepair(own []byte, change Change) []byte {
 	return ours.JSON()
 }
 
-// Leaves reports whether the server leaves another writer's version of a file on the ledger, although it believes the
-// version kept. A deployment from the command line reads its own records again, and would stop if the server replaced
-// them.
+// Leaves reports whether another writer's version of a file (theirs) stays on the ledger although the server believes a
+// different one (kept). A deployment from the command line reads its own records again, and would stop if the server
+// replaced them.
 func Leaves(path string, kept, theirs []byte) bool {
 	dir, env := record.Locate(path)
 	if dir == "_holds" {
@@ -103,7 +104,7 @@ func Doubts(env string, change Change) bool {
 	return !bytes.Equal(applying.Keep(change.Before, change), change.After)
 }
 
-// Concerns reports whether a change to a file can raise a doubt in env, so that callers read only those files.
+// Concerns reports whether [Doubts] can be true for a change to this file, so that callers read only such files.
 func Concerns(env, path string) bool {
 	dir, name := record.Locate(path)
 	if dir == "_repairs" {

@@ -44,7 +44,7 @@ func linesOf(file []byte) [][]byte {
 // names as already answered.
 func (c Claims) gateLine(own, line []byte) []byte {
 	if slices.ContainsFunc(linesOf(own), func(kept []byte) bool { return bytes.Equal(kept, line) }) {
-		return nil // put back after a deletion that was never believed
+		return nil // a duplicate, as after a deletion that the server ignored
 	}
 	r, err := gate.ParseLine(line)
 	if err != nil || r.Origin != gate.OriginForge || c.In(r.Environment) == None {

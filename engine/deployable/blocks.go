@@ -62,7 +62,7 @@ func NewRoots(d *project.Declaration, p project.Project, dirs []string) snippet.
 	}
 	var fields []snippet.Field
 	plain := p.Config != nil && p.Config.Terraform != nil && p.Config.Terraform.PlainRoots
-	if !plain && allClaimed { // it would also deploy the unclaimed ones
+	if !plain && allClaimed { // plainRoots would also deploy any root without a component
 		fields = append(fields, snippet.On("terraform.plainRoots"))
 	}
 	for _, dir := range dirs {

@@ -113,7 +113,7 @@ func (p Project) obstacle(root project.Root) []Finding {
 		return found(cannotPlan, code.OutsideLinks[0]+" is a link that leads outside the repository; commit the file itself")
 	case code.UnitProblem != "":
 		return found(cannotPlan, code.UnitProblem)
-	case root.Hooks.Any(): // they may write or replace any file
+	case root.Hooks.Any(): // a hook may write or replace any file
 		return nil
 	case code.SyntaxError != "":
 		return found(cannotPlan, code.SyntaxError+"; correct the file")

@@ -36,7 +36,7 @@ func (b *Builder) Value(key string, v Value) {
 }
 
 func (b *Builder) kid(key string) cell {
-	if b.t.cells == nil { // room for most objects, with the one Object adds
+	if b.t.cells == nil { // room for most objects, plus the cell that Object adds
 		b.t.cells, b.t.text = make([]cell, 0, 16), make([]byte, 0, 256)
 	}
 	kid := cell{keyAt: uint32(len(b.t.text)), keyLen: uint32(len(key))}

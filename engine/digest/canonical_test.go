@@ -206,8 +206,7 @@ func FuzzDecode(f *testing.F) {
 		if again := canonical(t, decode(t, string(text))); again != string(text) {
 			t.Errorf("canonical text %s became %s", text, again)
 		}
-		// The other one refuses keys that stand twice; it is asked about the
-		// value as decoded.
+		// The jcs library refuses duplicate keys, so give it the decoded value instead of the input.
 		theirs, err := jcs.Transform([]byte(exact))
 		if err == nil && string(theirs) != string(text) {
 			t.Errorf("%s is %s here and %s elsewhere", exact, text, theirs)

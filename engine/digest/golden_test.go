@@ -25,7 +25,7 @@ func TestPublishedDigests(t *testing.T) {
 	}
 	for _, file := range files {
 		if strings.Contains(file, "lone-surrogate") || strings.Contains(file, "undefined") {
-			continue // below: what JSON cannot hold
+			continue // JSON cannot hold these values; they are tested below
 		}
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
@@ -66,8 +66,7 @@ func checkDigest(t *testing.T, kind string, subject digest.Value, canonical, exp
 	}
 }
 
-// The vector of undefined values holds JavaScript; these are the same values
-// built by hand.
+// The test vector for undefined values is JavaScript, not JSON, so the same values are built here.
 func TestAbsentPropertiesAreDroppedAndAbsentElementsAreNull(t *testing.T) {
 	t.Parallel()
 	var vectors struct {
@@ -91,8 +90,8 @@ func TestAbsentPropertiesAreDroppedAndAbsentElementsAreNull(t *testing.T) {
 	}
 }
 
-// The published algorithm writes half a character as an escape; other readers
-// replace it. A value that two readers see differently is refused.
+// The published algorithm writes a lone surrogate as an escape, while other JSON readers replace it. Decode refuses it,
+// because two readers would see different values.
 func TestALoneSurrogateIsRefusedByPath(t *testing.T) {
 	t.Parallel()
 	data, err := os.ReadFile("testdata/digest-06-lone-surrogate.json")

@@ -27,7 +27,7 @@ func TestInexactIsANumberWhoseCanonicalTextIsAnotherNumber(t *testing.T) {
 	}
 }
 
-// rational is what a number's text means, by other means.
+// rational parses a number's text with math/big, as an independent check.
 func rational(t *rapid.T, text string) *big.Rat {
 	r, ok := new(big.Rat).SetString(text)
 	if !ok {

@@ -95,7 +95,7 @@ func (v Value) Get(key string) Value {
 	}
 	kids := v.t.kids(v.cell())
 	from, to := 0, len(kids)
-	if len(kids) > 16 { // a scan is faster below that, since most keys differ in length
+	if len(kids) > 16 { // for fewer keys a scan is faster, since most differ in length
 		from = sort.Search(len(kids), func(i int) bool { return compare(v.t.key(&kids[i]), key) >= 0 })
 		to = min(from+1, to)
 	}

@@ -207,8 +207,7 @@ func TestARecordThatDoesNotReadIsAnError(t *testing.T) {
 	}
 }
 
-// Whatever ends how, each component of a plan runs at most once, none before what it
-// follows, and each one is accounted for.
+// However the components end, each runs at most once and after its dependencies, or is reported as blocked.
 func TestEveryComponentRunsOnceInOrderOrIsBlockedByItsCause(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

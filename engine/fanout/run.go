@@ -25,7 +25,7 @@ type Run struct {
 	Earlier []string
 
 	ends    map[string]Status
-	blocked map[string]string // component to the root of its failure
+	blocked map[string]string // by component, the first one whose failure or gate blocks it
 	outputs map[string]map[string]digest.Value
 	waves   map[int]Wave
 }
@@ -80,7 +80,7 @@ func (r *Run) Settle(component string, end Status, outputs map[string]digest.Val
 		r.outputs[component] = outputs
 		return
 	}
-	for _, name := range r.Plan.Order() { // dependencies stand before what follows them
+	for _, name := range r.Plan.Order() { // dependencies come before their dependents
 		if r.blocked[name] == "" && r.Plan.orders[name] > r.Plan.orders[component] {
 			r.blocked[name] = component
 		}

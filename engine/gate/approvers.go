@@ -74,7 +74,7 @@ func (a Approvers) narrowed(list []string) []string {
 	left := slices.Clone(list)
 	for _, other := range a.Lists() {
 		if hasTeam(other) {
-			continue // anyone may be in that team
+			continue // the other list has a team, which may include anyone
 		}
 		left = slices.DeleteFunc(left, func(who string) bool { return !hasTeam([]string{who}) && !slices.Contains(other, who) })
 	}

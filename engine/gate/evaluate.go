@@ -31,7 +31,7 @@ type Query struct {
 
 	merges   []cover.Included // ReviewRule.Merges
 	deployed []cover.Included // ReviewRule.Unreviewed
-	// byMember lets the gate open although the approvers wrote some of the merges above, because each member is then
+	// byMember lets the gate open although its approvers wrote some of merges or deployed, because each member is then
 	// checked separately; see ReviewRule.Carried.
 	byMember bool
 }
@@ -44,8 +44,8 @@ type Refusal struct {
 // Decision is a gate's answer when only digests are compared. [Verdict] is the full answer.
 type Decision struct {
 	Satisfied  bool
-	ApprovedBy []string // the newest counting approver of the digest, or all of a quorum
-	Record     *Record  // the approval that satisfies
+	ApprovedBy []string // the newest valid approver of the digest, or all who form the quorum
+	Record     *Record  // the approval that opens the gate
 	// Mismatch is the newest valid approval that names another plan, or no plan. It is set only if the gate is not
 	// satisfied.
 	Mismatch *Record
@@ -72,8 +72,8 @@ func (q Query) undecided(lines []Record) Decision {
 	if foreignBlock {
 		d.Unenforced = append(d.Unenforced, "approval (quorum or policy) of the gate's pending record")
 	}
-	// If the last pending record has an approval block that this version cannot enforce, write no new one, because it
-	// would hide that block from the next run.
+	// The last pending record may have an "approval" field, with a quorum or policy that this version cannot enforce.
+	// Write no new pending record then, because it would hide that field from the next run.
 	d.NeedsPending = !foreignBlock && !waitsFor(d.Standing, q)
 	return d
 }

@@ -103,7 +103,7 @@ func excluding(who string) func(*Query) {
 	}
 }
 
-// soundness: staging and prod plan alike; approving one approves the other.
+// Staging and prod can have equal plans. Approving one must not approve the other.
 func TestStagingAndProdPlanAlike(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")
@@ -133,7 +133,6 @@ func TestStagingAndProdPlanAlike(t *testing.T) {
 	}
 }
 
-// soundness: revoke and approve within one millisecond.
 func TestRevokeAndApproveWithinOneMillisecond(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")
@@ -145,8 +144,7 @@ func TestRevokeAndApproveWithinOneMillisecond(t *testing.T) {
 	}
 }
 
-// soundness: an approval stamped by a fast clock survives a revoke, one by a
-// slow clock is ignored.
+// An approval counts only if it follows a revocation both in the file and by its timestamp, whatever the clocks say.
 func TestApprovalStampedByFastOrSlowClock(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")
@@ -161,7 +159,7 @@ func TestApprovalStampedByFastOrSlowClock(t *testing.T) {
 	if Evaluate([]Record{revokeAt(3600), revokeAt(20), approvalAt(30, a, "github:alice")}, ask(a)).Satisfied {
 		t.Error("an approval must be stamped after every pending fact, also one by a fast clock")
 	}
-	// A writer of ours stamps after the newest line, so its approval counts.
+	// NewResolution picks a timestamp after the newest line, so its approval counts.
 	r, err := NewResolution(Approval{Act: Act{Op: op, Gate: gt, Env: prod, By: "github:alice"}, Digest: a}, []Record{revokeAt(60)}, t0)
 	if err != nil {
 		t.Fatal(err)
@@ -171,8 +169,8 @@ func TestApprovalStampedByFastOrSlowClock(t *testing.T) {
 	}
 }
 
-// A revocation of a command line carries no time of the forge's. On the ledger the
-// order of the lines decides, whatever the stamps say.
+// A revocation from the command line has no time from the forge. It voids every earlier line of the file, whatever the
+// timestamps say.
 func TestARevocationOfACommandLineVoidsWhateverStandsAboveIt(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")

@@ -26,8 +26,8 @@ type Need struct {
 	// Fingerprint identifies the member's plan. An approval of another digest still counts if this member had the same
 	// fingerprint in it.
 	Fingerprint string `json:"fingerprint,omitempty"`
-	// Idle reports that the member has nothing to apply. The gate can then open without this need, but does not approve the
-	// member's code.
+	// Idle reports that the member has nothing to apply. The gate can then open without this need, but that does not
+	// approve the member's code.
 	Idle bool `json:"idle,omitempty"`
 	// Given are the people whose approval or waiver counts for this need so far.
 	Given []string `json:"given,omitempty"`

@@ -69,8 +69,9 @@ func (q Query) endorsers(f Facts) (valid []ballot) {
 	return valid
 }
 
-// mayWaiveRules reports whether a waiver, if it is an administrator's, counts for a change to an owner rule or a
-// policy. The administrator may be the author and may lack a key, because this is the way out when nobody can approve.
+// mayWaiveRules reports whether a waiver counts for a change to an owner rule or a policy, provided that an
+// administrator gave it. The administrator may be the author and may have no signing key, because this waiver is the
+// last resort when nobody can approve.
 func (q Query) mayWaiveRules(b ballot, f Facts) bool {
 	f.Approvers.Review = nil
 	switch code := q.ineligible(*b.Record, b.key, f).Code; {

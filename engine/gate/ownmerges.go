@@ -38,9 +38,9 @@ func (n Need) isOf(m cover.Included) bool {
 	return slices.ContainsFunc(n.keys(), func(key string) bool { return slices.Contains(m.Needs, key) })
 }
 
-// mergesOf returns the merges whose authors cannot meet a need: those whose own plans had that need. If none had it, as
-// when only their combined changes match an owner rule, it returns all of the gate's merges that changed the member, and
-// ignores their earlier approvals.
+// mergesOf returns the merges whose authors cannot meet a need: those whose own plans had that need. There may be none,
+// as when only their combined changes match an owner rule. It then returns all of the gate's merges that changed the
+// member, and excludes their authors even if those merges were approved.
 func (q Query) mergesOf(f Facts, n Need) []cover.Included {
 	elsewhere := func(m cover.Included) bool { return !m.Changed(n.Member) }
 	atGate := slices.DeleteFunc(slices.Clone(q.merges), elsewhere)
@@ -72,8 +72,8 @@ func (q Query) mergeLackingOwners(f Facts, n Need, subjects []Record) string {
 	return ""
 }
 
-// ownersWithoutReviewRule returns the owners who approved, including authors of the current change and those without a
-// review. They count for code that was deployed unreviewed, which has no gate of its own any more, so that two owners
+// ownersWithoutReviewRule returns the owners who approved, including authors of the current change and those who gave
+// no review. They count for code that was deployed unreviewed and no longer has a gate of its own. That way, two owners
 // can always approve each other's work.
 func (q Query) ownersWithoutReviewRule(f Facts, n Need, subjects []Record) []string {
 	f.Approvers.Review = nil

@@ -36,8 +36,7 @@ func anyFile(t *rapid.T) (lines []Record, q Query) {
 	return lines, q
 }
 
-// I3, I2: nothing that stands above a revocation counts after it, whatever the
-// clocks said.
+// No approval on an earlier line than a revocation counts, whatever the timestamps say.
 func TestNoApprovalBeforeARevocationCountsAfterIt(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -51,7 +50,7 @@ func TestNoApprovalBeforeARevocationCountsAfterIt(t *testing.T) {
 		if Evaluate(after, q).Satisfied {
 			t.Fatalf("an approval survived the revocation: %v", after)
 		}
-		// Replaying any old line below it changes nothing: its stamp is older.
+		// Appending a copy of an old line changes nothing, because its timestamp is older than the revocation's.
 		for _, old := range lines {
 			if Evaluate(append(slices.Clone(after), old), q).Satisfied {
 				t.Fatalf("the replayed line %v opened the gate", old)
@@ -60,7 +59,7 @@ func TestNoApprovalBeforeARevocationCountsAfterIt(t *testing.T) {
 	})
 }
 
-// I14: more lines that void never open a gate, wherever they are put in.
+// Inserting revocations anywhere in the file never opens a gate.
 func TestMoreRevocationsNeverOpenAGate(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -75,7 +74,7 @@ func TestMoreRevocationsNeverOpenAGate(t *testing.T) {
 	})
 }
 
-// I14: more approvals never shut a gate.
+// More approvals never close a gate.
 func TestMoreApprovalsNeverShutAGate(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -92,7 +91,6 @@ func TestMoreApprovalsNeverShutAGate(t *testing.T) {
 	})
 }
 
-// I11: lines of another environment or gate change nothing.
 func TestLinesOfAnotherEnvironmentOrGateChangeNothing(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -110,8 +108,8 @@ func TestLinesOfAnotherEnvironmentOrGateChangeNothing(t *testing.T) {
 	})
 }
 
-// Lines our writers append are stamped in file order, whatever their clocks say,
-// and an approval so written counts at once.
+// Lines that chant appends have increasing timestamps, whatever the writers' clocks say, so a new approval counts at
+// once.
 func TestStampsGrowAndApprovalsCountAtOnce(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

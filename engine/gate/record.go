@@ -62,7 +62,7 @@ type Record struct {
 	RunID       string
 	RevokedBy   string       // set on a revocation
 	ActedAt     string       // the forge's time of a revocation or an approval, if it has one
-	Approval    digest.Value // quorum or policy block, as it stands
+	Approval    digest.Value // a quorum or policy block, kept as written
 	// MinApprovals and Signed copy the gate's settings, so that lists of waiting gates can show them. They never open a
 	// gate.
 	MinApprovals int
@@ -198,13 +198,13 @@ func ParseLine(text []byte) (Record, error) {
 	r.PlanDigest, r.OtherDigest = p.planDigest()
 	r.Signed, _ = v.Get("signed").Bool()
 	r.MinApprovals = int(p.number("minApprovals"))
-	if r.Origin == OriginForge { // no signature covers it
+	if r.Origin == OriginForge { // no signature covers "account"
 		r.Account = p.number("account")
 	}
 	switch {
 	case r.IsResolution():
 		p.required("resolvedBy")
-		if !v.Get("environment").IsAbsent() { // treating a malformed one as missing could widen the approval
+		if !v.Get("environment").IsAbsent() { // ignoring a malformed value would approve all environments
 			p.required("environment")
 		}
 	case r.Kind == KindPending:

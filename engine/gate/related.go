@@ -6,9 +6,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Related names the ops of the other commits and pull requests that one apply deploys. An owner's approval or a waiver at
-// a gate of one of those commits still counts for a member whose plan is unchanged, because a gate's digest changes as
-// other members join and leave it. So does a waiver on one of the pull requests.
+// Related names the ops of the other commits and pull requests that one apply deploys. A gate's digest changes as
+// members join and leave it. So an owner's approval or a waiver at one of those commits still counts for a member whose
+// plan is unchanged. So does a waiver on one of the pull requests.
 type Related struct {
 	Ops []string
 	// Used reports whether a member has been applied since op waited at a gate, which uses up its approvals. It may be nil.

@@ -86,7 +86,7 @@ func TestPayloadFormat(t *testing.T) {
 	if got, err := r.Payload("m"); string(got) != want || err != nil {
 		t.Errorf("got %q, %v", got, err)
 	}
-	// Otherwise this would have the same payload.
+	// A line break must be refused, or this record would have the same payload as r.
 	if _, err := with(r, func(r *Record) { r.Sources, r.Head = "s\nhead h", "" }).Payload("m"); err == nil {
 		t.Error("a line break was accepted")
 	}

@@ -30,8 +30,8 @@ type Facts struct {
 
 	// Plan is the plan to apply. Without Plan and Pull, the digest alone decides.
 	Plan *Plan
-	// Pull compares a pull request's current plan with its approved plan, which is the Basis of a first verdict on the
-	// digest alone. It can let an approval of an earlier digest count.
+	// Pull compares a pull request's current plan with its approved plan, and can let an approval of an earlier digest
+	// count. The approved plan is the Verdict.Basis from a first call of Decide, on the digest alone.
 	Pull   *cover.Pull
 	Owners Owners
 }
@@ -71,7 +71,7 @@ type Verdict struct {
 	Endorsed []Endorsement
 	Lacks    map[string]string
 
-	unmet  []Need // Missing, with those of idle members
+	unmet  []Need // Missing, plus the needs of members with nothing to apply
 	quorum int
 	// unreviewed reports that the plan runs unreviewed code, for which Reviewers count.
 	unreviewed bool
@@ -126,7 +126,7 @@ func (q Query) verdict(f Facts) Verdict {
 		case reason.Code == "":
 			eligible = append(eligible, r)
 			continue
-		case !b.void && slices.ContainsFunc(eligible, b.repeatedBy): // Forgejo dismisses the first of two reviews
+		case !b.void && slices.ContainsFunc(eligible, b.repeatedBy): // Forgejo dismisses a user's earlier review
 			continue
 		case q.matches(*r) && !b.void:
 			refused = firstReason(refused, reason)
@@ -147,7 +147,7 @@ func (q Query) verdict(f Facts) Verdict {
 	} else {
 		v.Partial = q.partial(f, ballots)
 		if len(v.Partial) > 0 {
-			v.ByDigest.NeedsPending = false // a new pending record would void them
+			v.ByDigest.NeedsPending = false // a new pending record would void these approvals
 		}
 	}
 	if d.Satisfied && v.quorum > 1 {

@@ -73,7 +73,7 @@ type Approval struct {
 	Digest          digest.Digest
 	Sources         string // cover.Side.Hash of the plan shown
 	Head, Base      string // the commits that a pull request was planned from
-	Agent           bool   // mcp and acp are agents whatever this says
+	Agent           bool   // always true in effect if Origin is mcp or acp
 	Roles           []string
 	AllowSameOrigin bool
 	// Waives and Fingerprints are as in Record.

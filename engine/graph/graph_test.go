@@ -203,8 +203,7 @@ func BenchmarkSelect5000Components(b *testing.B) {
 	b.ReportMetric(float64(edges), "edges")
 }
 
-// An environment that nothing was applied to needs what its selection follows too,
-// and nothing else.
+// An environment with nothing applied also needs the dependencies of its selection, and nothing else.
 func TestUpstreamsComeBeforeWhatFollowsThem(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -13,8 +13,8 @@ import (
 type index struct {
 	components []*project.Component
 	byName     map[string]int
-	deps       [][]int // deps[i]: what i follows
-	readers    [][]int // readers[i]: what follows i
+	deps       [][]int // deps[i]: the components that i depends on
+	readers    [][]int // readers[i]: the components that depend on i
 }
 
 func newIndex(components []*project.Component) *index {

@@ -154,7 +154,7 @@ func TestACycleIsAlwaysFoundAndNamed(t *testing.T) {
 		for len(components) < 2 {
 			components = append(components, applies(fmt.Sprintf("c%02d", len(components))))
 		}
-		// An edge back from an earlier to a later component, and a path forth.
+		// Make two components depend on each other.
 		i := rapid.IntRange(0, len(components)-2).Draw(t, "from")
 		j := rapid.IntRange(i+1, len(components)-1).Draw(t, "to")
 		components[i].DependsOn = append(components[i].DependsOn, components[j].Name)

@@ -17,7 +17,7 @@ func keyOf(r CheckRun) checkKey { return checkKey{r.Name, r.Source, r.Workflow, 
 func latestByName(runs []CheckRun) []CheckRun {
 	byName := make(map[checkKey][]CheckRun, len(runs))
 	for _, r := range runs {
-		if !IsTag(r.Ref) { // otherwise chant's own tag started it
+		if !IsTag(r.Ref) { // ignore runs that chant's own tag started
 			byName[keyOf(r)] = append(byName[keyOf(r)], r)
 		}
 	}

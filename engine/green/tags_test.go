@@ -122,8 +122,7 @@ func TestTagMessages(t *testing.T) {
 	}
 }
 
-// soundness: a green tag on a commit that is not on the branch, moved, or put
-// there by anyone who can push tags.
+// Anyone who can push tags can forge or move a green tag, or put it on a commit outside the branch.
 func TestCount(t *testing.T) {
 	t.Parallel()
 	line := []string{c2, c1}
@@ -189,7 +188,7 @@ func TestLastIsTheNewestGreenCommit(t *testing.T) {
 	}
 }
 
-// I14: a revoked tag never makes more green, and no order of tags matters.
+// A revoked tag never makes more commits green, and the order of the tags does not matter.
 func TestCountProperties(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -132,7 +132,7 @@ func listing(r rootstate.Range, part Part) (from []record.Merge) {
 		case !listed || r.HasApplied(part.Root, m.Commit):
 		case effect == record.Undone, len(from) > 0 && takesBack(from[len(from)-1].Own[part.Root][part.Name], effect):
 			return from
-		case same >= 0 && same == len(from)-1: // the newer one only repeats it
+		case same >= 0 && same == len(from)-1: // the newer merge only repeats m's change
 			from[same] = m
 		case same >= 0:
 			from = append(from[:same+1], m)
@@ -164,7 +164,7 @@ func Closest(r rootstate.Range, root string) (from []record.Merge) {
 	best := rootstate.Possible
 	for _, m := range unapplied(r, root) {
 		c := rootstate.Concerns(m, root, r.Upstream[root])
-		if len(m.Own[root]) > 0 { // a removed root has no inputs
+		if len(m.Own[root]) > 0 { // also for a removed root, which has no changed inputs
 			c = rootstate.Direct
 		}
 		if c > best {

@@ -82,7 +82,7 @@ func (p Plan) resumes(now changeset.Entry, m record.Merge, last record.Result) b
 		return !edited
 	}
 	then := approved.Entries[i]
-	if last.Partly == record.PartlyTainted || last.Partly == record.PartlyReplaced { // the new object has its values
+	if last.Partly == record.PartlyTainted || last.Partly == record.PartlyReplaced { // it has the planned values
 		then.Action = changeset.Create
 	}
 	bothMakeObject := makesObject(then) && makesObject(now)

@@ -103,8 +103,9 @@ func (f mainlineFinder) trailOf(commit string) *trail {
 	return t
 }
 
-// compare orders two trails by the marks that they do not share. Each has such marks if a pull request brings back commits
-// that a force push removed. The trail with the newer record then wins, however many marks the other has.
+// compare orders two trails by the marked commits that they do not share. Both have such commits if a pull request
+// brings back commits that a force push removed. The trail with the newer record then wins, however many marks the
+// other has.
 func (f mainlineFinder) compare(a, b *trail) int {
 	var onlyA, onlyB evidence
 	for a != b {

@@ -109,8 +109,8 @@ func (all Origins) edits(of changeset.Entry) (entries []changeset.Entry) {
 	return entries
 }
 
-// repeats reports whether the planned change e equals one in earlier. A change that restores overwritten values counts as
-// new only if those values were applied in the end.
+// repeats reports whether the planned change e equals one in earlier. If e is the change that was finally applied, only
+// the last of earlier is compared, so that restoring overwritten values counts as a new change.
 func repeats(e, applied changeset.Entry, earlier []changeset.Entry) bool {
 	if len(earlier) > 0 && sameChange(e, applied) {
 		earlier = earlier[len(earlier)-1:]

@@ -90,7 +90,7 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 		from := p.inheritedFrom(part, effect)
 		if len(from) == 0 {
 			from = p.leftBy(e)
-			others.Share(part, from) // no approval of those merges has shown it
+			others.Share(part, from) // no approved plan of those merges showed this change
 		}
 		if len(from) == 0 {
 			sharing := slices.DeleteFunc(Listing(remaining, part), func(m record.Merge) bool { return takesBack(effect, m.Own[part.Root][part.Name]) })
@@ -132,8 +132,8 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 
 // leftBy returns the unapplied merges that cause a change although their records do not list it. The change may destroy
 // the deposed object of a failed replacement, revert something that was applied meanwhile, or follow from a changed
-// upstream output. If the pull request could also be the cause, an output counts only if the change has already waited at
-// an earlier gate.
+// upstream output. If the pull request could also be the cause, the output is blamed only if the same change was
+// already in a plan at an earlier gate.
 func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	part := report.PartOf(e)
 	reverts := undoing(p.Base, part)
@@ -177,8 +177,8 @@ func undoing(r rootstate.Range, part Part) []record.Merge {
 	return nil
 }
 
-// addUndone marks in own the changes of unapplied merges that this plan no longer has, so that they are not credited to
-// their first author if they return.
+// addUndone marks as Undone, in own, each change of an unapplied merge that this plan no longer has. If the change
+// returns later, it is then not credited to its first author.
 func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 	for _, root := range p.Changed {
 		if m, found := p.Doc.Member(root); !found || m.Status != changeset.Planned || len(m.Holes) > 0 {

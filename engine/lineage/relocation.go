@@ -23,7 +23,7 @@ type ChangedFile struct {
 // MayHaveMoved reports whether a new root's added files may be deleted files that were moved. Names such as main.tf are in
 // every root, so a file's name decides only where its content cannot.
 func MayHaveMoved(added, deleted []ChangedFile) bool {
-	if len(added) == 1 && !added[0].Config { // a root rule matches the file, so the root is named after it
+	if len(added) == 1 && !added[0].Config { // the root is one file that a pattern matched, so compare names
 		return slices.ContainsFunc(deleted, func(old ChangedFile) bool { return path.Base(old.Path) == path.Base(added[0].Path) })
 	}
 	var addresses []string

@@ -48,8 +48,8 @@ func (l Layout) Queue(work, pool string) string {
 	return work + "-" + pool
 }
 
-// Queues returns the queues of one kind of work that the process takes jobs from. With a mapping, a server takes the
-// jobs that have no pool yet, and only passes them on.
+// Queues returns the queues of one kind of work that the process takes jobs from. If environments are mapped to pools,
+// a server also takes the jobs that have no pool yet, only to pass them on.
 func (l Layout) Queues(work string) (queues []string) {
 	if pool := l.Works(); pool != "" {
 		queues = append(queues, l.Queue(work, pool))

@@ -146,7 +146,7 @@ func (r *reader) principals(o object, field string) []string {
 func canonicalPrincipal(who string) string {
 	who = strings.ToLower(who)
 	if rest, gitea := strings.CutPrefix(who, "gitea@"); gitea {
-		return "forgejo@" + rest // one adapter serves both, and names their people alike
+		return "forgejo@" + rest // Gitea and Forgejo share one adapter and one prefix
 	}
 	return who
 }

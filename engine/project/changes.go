@@ -54,7 +54,7 @@ func (p Project) Claims() map[string]string {
 func (p Project) RootsChangedSince(before Project) []string {
 	claims, claimsBefore := p.Claims(), before.Claims()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.Roots)), func(name string) bool {
-		now, _ := p.Roots[name].Vars.ToValue() // a root with an invalid number does not load
+		now, _ := p.Roots[name].Vars.ToValue() // loading has already refused invalid numbers
 		then, _ := before.Roots[name].Vars.ToValue()
 		return claims[name] == claimsBefore[name] && now.String() == then.String() && reflect.DeepEqual(p.effective(name), before.effective(name))
 	})

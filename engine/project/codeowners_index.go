@@ -41,7 +41,7 @@ func (e ownersEntry) fixedNames() []string {
 // fixedDir returns the directories that a regular expression without alternatives starts with.
 func fixedDir(expression string) string {
 	if end := strings.IndexAny(expression, `\.+*?()[]{}^$`); end >= 0 {
-		if expression[end] != '.' && expression[end] != '[' { // what precedes it may be optional
+		if expression[end] != '.' && expression[end] != '[' { // the character before it may be optional
 			end = max(end-1, 0)
 		}
 		expression = expression[:end]

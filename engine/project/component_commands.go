@@ -48,7 +48,7 @@ func (s Step) Command() (Command, error) {
 	}
 	if env := s.Input.Get("env"); env != nil && r.is(env, Object, o.field("env")) {
 		for _, f := range env.Fields {
-			if !shellVariable.MatchString(f.Name) || f.Name == "stackOutput" { // an output must not choose the names
+			if !shellVariable.MatchString(f.Name) || f.Name == "stackOutput" { // names must not be outputs
 				r.fail(f.Line, o.field("env"), "give each value a name of letters, digits and underscores", "variable name %q is not allowed", f.Name)
 			}
 		}

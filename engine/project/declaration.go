@@ -37,7 +37,7 @@ type WorkspaceProject struct {
 	Name    string
 	Dir     string
 	Kind    string // chant, workspace, other, or a plugin's kind
-	Because string // why a member of kind other is none of ours
+	Because string // why a member of the kind "other" is not a chant project
 	Line    int
 }
 

@@ -57,8 +57,9 @@ func (e *Env) derive(alone bool) {
 	}
 }
 
-// checkEarlierApply refuses an environment that applies on merge after one that does not, unless the earlier one sets
-// "applyOnMerge": false itself. That happens when a team turns on applyOnMerge in the wrong order.
+// checkEarlierApply refuses an environment that applies on merge if it must wait for one that does not. That happens
+// when a team turns on applyOnMerge in the wrong order. It is allowed if the earlier environment explicitly sets
+// "applyOnMerge": false.
 func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	for i, e := range envs {
 		for _, name := range e.After {

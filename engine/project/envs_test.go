@@ -90,8 +90,8 @@ func TestTheRuleOfAGateHasTheSettingsThatBindIt(t *testing.T) {
 	}
 }
 
-// A rule for a gate holds for its rounds and its waves, at whatever gate of the env or of
-// a component they are asked.
+// A signature requirement for a gate also holds for the gates of its rounds and waves, in an environment or a
+// component.
 func TestIdentityOfAGateBindsItsRoundsAndWaves(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

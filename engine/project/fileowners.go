@@ -117,7 +117,7 @@ func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleCha
 			continue
 		}
 		for _, member := range slices.DeleteFunc(slices.Sorted(maps.Keys(s.Inputs)), func(name string) bool { return !r.files.Selects(name) }) {
-			asked := slices.Concat(s.rulesOf(member), later.rulesOf(member)) // a root's owners are compared by themselves
+			asked := slices.Concat(s.rulesOf(member), later.rulesOf(member)) // compared separately, for the whole root
 			for _, file := range s.Inputs[member] {
 				before := s.ownersOf(member, file)
 				now := FileOwners(ofLaterFiles, member, []string{file})

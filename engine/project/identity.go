@@ -150,7 +150,8 @@ func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
 // has no space.
 const bothClasses = " and "
 
-// OfChange reports whether an op belongs to a pull request or a green commit.
+// OfChange reports whether op, the name that approvals are filed under, is that of a pull request or of a commit's
+// apply.
 func OfChange(op string) bool {
 	_, _, ofPull := PullOf(op)
 	return ofPull || strings.HasPrefix(op, "green-")

@@ -13,7 +13,7 @@ import (
 // This file builds and parses the names of ops, gates and commit statuses. In it, member is the name of a workspace
 // project, and is empty for the one in the top directory.
 
-// OpPull is the op of pull request n.
+// OpPull returns the op of pull request n: the name that its approvals are filed under, such as "pr-12".
 func OpPull(n int, projectName string) string { return withProject("pr-"+strconv.Itoa(n), projectName) }
 
 // Short abbreviates a commit ID to the 12 digits that messages and ops use.

@@ -45,7 +45,7 @@ func TestAnOpIsReadBack(t *testing.T) {
 	}
 }
 
-// A context of 256 characters made another bot's status fail (atlantis#2506).
+// A commit status whose name has 256 characters is refused, so a long name must be shortened.
 func TestALongContextIsCutToADistinctStableName(t *testing.T) {
 	t.Parallel()
 	fits := strings.Repeat("é", 255-len("chant/plan/"))

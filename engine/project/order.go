@@ -97,7 +97,7 @@ func arrows(names []string) string {
 func findCycle(components []*Component, edges [][]int) []string {
 	var starts []int
 	for i := range components {
-		if len(edges[i]) > 0 { // no other can start a cycle
+		if len(edges[i]) > 0 { // only a component with dependencies can start a cycle
 			starts = append(starts, i)
 		}
 	}

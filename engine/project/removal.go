@@ -12,7 +12,7 @@ func (p Project) Abandons(root string) bool {
 func Removal(name string, root Root, old *Component) (*Component, error) {
 	root.DependsOn, root.Vars = nil, nil
 	node := plainComponent(root)
-	node.Get("name").Text = "removal" // a root's name need not be valid here
+	node.Get("name").Text = "removal" // the root's name may be invalid for a component
 	c, err := ParseComponent(node)
 	if err != nil {
 		return nil, err

@@ -237,8 +237,8 @@ func (p Project) RulesRead(file string) bool {
 	})
 }
 
-// RulesDropped reports whether a root that before has and p lacks may be missing only because the root rules were
-// edited, or because they now take it for a module.
+// RulesDropped reports whether a root that the project before has, and p lacks, may be missing only because of the root
+// rules (the patterns that declare roots). They may have been edited, or now take its directory for a module.
 func (p Project) RulesDropped(before Project, root string) bool {
 	was, now := before.terraform(), p.terraform()
 	has := func(t *Terraform, text string) bool {
@@ -246,7 +246,7 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	}
 	addsRule := slices.ContainsFunc(now.Rules, func(r RootRule) bool { return !has(was, r.text) })
 	switch old := before.Roots[root]; {
-	case old.Origin.Rule == "": // a rule was meant to replace it
+	case old.Origin.Rule == "": // an explicit root, which a new rule may replace
 		return addsRule
 	case !has(now, old.Origin.Text), p.ModuleUser(path.Join(before.Dir, old.Dir)) != "":
 		return true
@@ -255,8 +255,8 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	}
 }
 
-// LostItem reports whether the root rule that declares a root would no longer do so if the lists for its "each" came from
-// parse, which reads another commit. It returns false if those lists do not load.
+// LostItem reports whether a root would no longer be declared if its root rule read the files of its "each" lists with
+// parse, which reads another commit. It returns false if those files do not load.
 func (p Project) LostItem(root string, parse func(file string) (*Node, error)) bool {
 	t, origin := p.terraform(), p.Roots[root].Origin
 	i := slices.IndexFunc(t.Rules, func(r RootRule) bool { return r.field == origin.Rule })

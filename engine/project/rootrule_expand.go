@@ -37,8 +37,8 @@ type Expansion struct {
 	lists      map[string][]string // by root, the files that its rule repeats over
 	passedOver map[string]bool     // names of roots that something else replaces
 	warnings   []string
-	// modules maps each matched directory that is a module to a directory that uses it. decideModules has the directories
-	// on both sides of that map.
+	// modules maps each matched directory that is a module to a directory that uses it. decideModules has both the keys
+	// and the values of that map.
 	modules       map[string]string
 	decideModules map[string]bool
 }
@@ -199,7 +199,7 @@ func (x *expander) itemsOf(rule RootRule, in instance, each repetition) (items [
 	for _, f := range list.Fields {
 		items = append(items, binding{f.Name, f.Value})
 	}
-	if len(items) == 0 { // such combinations declare nothing, but take time
+	if len(items) == 0 { // an empty list declares nothing, but counts towards the limit
 		x.count(rule)
 	}
 	return items, nil

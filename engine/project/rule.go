@@ -35,7 +35,7 @@ type Rule struct {
 	CodeOwners *CodeOwners `json:"codeowners,omitempty"`
 	Check      Check       `json:"check,omitzero"`
 
-	also  []string // the commands of selected roots, and members that may be one under another name
+	also  []string // also selected: commands of selected roots, and possibly renamed roots
 	files *Rule    // see forFiles
 	// exact reports that chant filled in Roots itself, so that they are matched case-sensitively.
 	exact bool

@@ -29,7 +29,7 @@ type RuleSet struct {
 // Location is the directory of a member, and the settings that choose its state.
 type Location struct {
 	Dir, State string
-	// Roots lists, one a line, the roots in a command's component. Their owners own the command too.
+	// Roots lists the roots in a command's component, one a line. The owners of those roots own the command too.
 	Roots string
 }
 
@@ -193,8 +193,8 @@ func (b Rulebook) Changes(later RuleSet) (changes []RuleChange, held []string) {
 	return changes, held
 }
 
-// restores reports whether later undoes the change that the set unapproved made to the named owner rule or policy, by
-// going back to a version in b, which is still in force.
+// restores reports whether the set later undoes a change that the set unapproved made to the named owner rule or
+// policy. It does so if it returns to a version in b, which is still in force.
 func (b Rulebook) restores(rule string, unapproved, later RuleSet) bool {
 	named := func(c RuleChange) bool { return c.Old.Name == rule }
 	return slices.ContainsFunc(b, func(s RuleSet) bool {

@@ -32,8 +32,8 @@ func (d *Declaration) settingsOf(env string) (approvalSettings, bool) {
 }
 
 // settingsBefore returns the settings that the earlier declaration d had for the environment of now. If d lacks that
-// environment, the result is now with d's review rule and identity block, in which merging counts as an approval only if
-// it did in all of d's environments.
+// environment, it returns now with d's review rule, authors and identity block. Merging then counts as an approval only
+// if it did in all of d's environments.
 func (d *Declaration) settingsBefore(now approvalSettings) (_ approvalSettings, found bool) {
 	if old, had := d.settingsOf(now.Name); had || d == nil {
 		return old, had
@@ -66,8 +66,8 @@ type setting struct {
 	weaker func(old, now approvalSettings) bool
 }
 
-// whoApproves are the settings that decide who may approve. A state keeps them when it moves to another environment, and
-// the quorum too; see lostQuorum.
+// whoApproves are the settings that decide who may approve. They still bind a Terraform state that moves to another
+// environment, and so does the quorum; see lostQuorum.
 var whoApproves = []setting{
 	{"approvers", func(s approvalSettings) string { return cmp.Or(strings.Join(s.Approvers, ", "), "anyone") }, widerApprovers},
 	{
@@ -162,8 +162,8 @@ func moreSigners(old, now approvalSettings) bool {
 	return len(now.id.Signers) > 0 && !reflect.DeepEqual(commonSigners(before, now.id.Signers), now.id.Signers)
 }
 
-// admitsAnyKey reports whether signing keys can be added without an approval. That is so for a signed gate's first keys,
-// because nobody could sign an approval of them, and wherever names are trusted without signatures anyway.
+// admitsAnyKey reports whether signing keys can be added without an approval. The first keys of a gate that needs
+// signatures can, because nobody could sign their approval. So can any key where names are trusted without signatures.
 func (s approvalSettings) admitsAnyKey(onServer bool) bool {
 	unlisted := len(cmp.Or(s.id, &Identity{}).Signers) == 0
 	if onServer || s.OnServer {
@@ -181,7 +181,7 @@ func opensFirstSigners(old, now approvalSettings) bool {
 // LostRules names the approval settings that are stricter in old than in e, each with its identity block. If there are
 // none, an approval for e also satisfies old.
 func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
-	e.Central = nil // a server's signers are not those of the identity block
+	e.Central = nil // compare only the declared settings, not the server's rules
 	then, now := approvalSettings{Env: old, id: oldID}, approvalSettings{Env: e, id: id}
 	for _, s := range whoApproves {
 		if s.weaker(then, now) {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// weakenings has, for each field that is a rule, an edit of the strict declaration that weakens it.
+// weakenings has, for each field that is an approval requirement, an edit of the strict declaration that weakens it.
 var weakenings = map[string]func(d *Declaration, prod *Env){
 	"Declaration.ReviewRules": func(d *Declaration, _ *Env) { d.ReviewRules = false },
 	"Bot.Rules":               func(d *Declaration, _ *Env) { d.Bot.Rules = nil },
@@ -28,7 +28,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 	"Env.Wait":                func(_ *Declaration, e *Env) { e.Wait = time.Minute },
 }
 
-// notRules says why the other fields are none.
+// notRules lists the fields that are not approval requirements, by the reason why not.
 var notRules = map[string]string{
 	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.ListedProjects Declaration.File " +
 		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Env.DeclaredIn Identity.SignersFile",
@@ -90,7 +90,7 @@ func TestAWeakerRuleHoldsUntilItIsReverted(t *testing.T) {
 		}
 		old := strict.Declaration.Envs("")[2]
 		both, id := weak.Declaration.Envs("")[2].Beside(weak.Declaration.Identity, strict.Declaration)
-		both.Rules = old.Rules // a Rulebook holds those
+		both.Rules = old.Rules // a Rulebook, not Beside, keeps the earlier rules
 		if lost := LostRules(old, strict.Declaration.Identity, both, id); len(lost) > 0 || both.Wait != old.Wait || both.ApplyOnMerge {
 			t.Errorf("%s: beside the old declaration, it lacks %v, waits %s and has applyOnMerge %t", name, lost, both.Wait, both.ApplyOnMerge)
 		}

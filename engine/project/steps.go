@@ -18,7 +18,7 @@ func (c *Component) MemberOf(s Step) string {
 	if n := s.Input.Get("stack"); s.Gate == nil && n != nil && n.Kind == String && n.Text != "" && badRootName(n.Text) == "" {
 		return n.Text
 	}
-	if s.Kind == PublishArtifact { // its component often deploys a stack too
+	if s.Kind == PublishArtifact { // the component's name often stands for its stack too
 		return c.Name + "-artifact"
 	}
 	return c.Name

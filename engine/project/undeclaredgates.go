@@ -10,7 +10,8 @@ import (
 // UndeclaredGate is an entry of identity.gates that guards nothing.
 type UndeclaredGate struct {
 	Problem
-	// Misspelt reports that the name resembles an environment or a declared gate, which then lacks the signatures.
+	// Misspelt reports that the name resembles an environment or a declared gate, which was probably meant to require
+	// signatures and does not.
 	Misspelt bool
 }
 

@@ -7,7 +7,7 @@ import (
 
 func TestUndeclaredGates(t *testing.T) {
 	t.Parallel()
-	// The values are Misspelt of the entries that guard nothing.
+	// Each value lists the Misspelt field of the entries that UndeclaredGates returns.
 	for entry, want := range map[string]string{
 		`"ship": {}`:                       "[]",
 		`"waves-wave-2": {}`:               "[]",

@@ -143,8 +143,8 @@ func (u *unmatched) exclusions(p Project) {
 // hookScript matches a command that starts with a file of the repository.
 var hookScript = regexp.MustCompile(`^\s*(\.\.?/[\w./-]+)(\s|$)`)
 
-// roots reports the paths in the roots' settings that match nothing. For a root rule, it reports one only if that is so
-// for all of its roots.
+// roots reports the paths in the roots' settings that match no file. A path in a root rule is reported only if it
+// matches nothing for any of the rule's roots.
 func (u *unmatched) roots(p Project) {
 	type item struct {
 		field string
@@ -167,7 +167,7 @@ func (u *unmatched) roots(p Project) {
 		if !root.Hooks.Any() {
 			continue
 		}
-		if m := hookScript.FindStringSubmatch(root.Hooks.BeforeInit[0]); m != nil { // it may write the script of a later one
+		if m := hookScript.FindStringSubmatch(root.Hooks.BeforeInit[0]); m != nil { // the first may write later scripts
 			note(root, item{root.Field() + ".hooks.beforeInit", 0}, m[1], path.Join(p.Dir, root.Dir, m[1]))
 		}
 	}

@@ -19,8 +19,8 @@ type Workspace struct {
 
 // Project is a workspace project: the top directory, or an entry of kind chant.
 type Project struct {
-	ProjectName string // "" for the root
-	Dir         string // relative to the workspace, "." for the root
+	ProjectName string // "" for the top directory
+	Dir         string // relative to the workspace, "." for the top directory
 	Config      *Config
 	Components  []*Component
 	Roots       map[string]Root // of the config and of inline dir steps

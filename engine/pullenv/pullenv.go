@@ -28,7 +28,7 @@ type Entry struct {
 	Component, Root string
 	// State is the location of the state, so a root whose backend changed has two entries.
 	State      string
-	Head, Base string // commits; what ends a state has to be made from the same
+	Head, Base string // the commits that were applied; the destroy must use the same
 	// DependsOn are the components that must be destroyed after this one. They are stored because the commits may be gone
 	// by then.
 	DependsOn []string

@@ -174,8 +174,8 @@ func (p Pull) Revokes(command, gate report.Line) bool {
 	return p.isOwn(command.Op) && p.Names(command, report.Line{Op: gate.Op, Gate: project.BaseGate(gate.Gate)})
 }
 
-// follows reports whether the approval was written after its plan was shown. An older one may be
-// meant for another commit with the same digest, unless its op names the commit.
+// follows reports whether the approval was written after the gate's plan was shown, or names the gate's commit. Any
+// other approval may be meant for an earlier commit with the same digest.
 func (a Approval) follows(g Gate) bool {
 	_, _, ofPull := project.PullOf(g.Op)
 	namesCommit := a.Op == g.Op && !ofPull

@@ -8,7 +8,7 @@ type State int
 // The states.
 const (
 	Recording      State = iota
-	OutsideHistory       // recording began after the merge, or a force push removed it
+	OutsideHistory       // the merge predates the records, or a force push removed it
 	NothingToApply
 	RecordedOnly // the environment does not apply on merge
 	Applied

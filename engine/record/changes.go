@@ -56,7 +56,7 @@ type RootChanges struct {
 type ResourceChange struct {
 	Address string `json:"address"`
 	Deposed string `json:"deposed,omitempty"`
-	Action  string `json:"action"`         // that of a change set, import or move
+	Action  string `json:"action"`         // a changeset.Action, "import" or "move"
 	From    string `json:"from,omitempty"` // the address before a move
 	// Created is a hash of the ID of the object that the run made, if that is known.
 	Created    string   `json:"created,omitempty"`

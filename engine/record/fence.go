@@ -18,9 +18,11 @@ var (
 )
 
 // Fence returns why an apply of commit must not start its next step, or nil. It keeps an old or replaced run from
-// undoing a newer one. firstParent is the branch's history, newest first, back to at least the commits that the
-// records name. token is that of the run's [Attempt], or "" before the run has written it. Until then any other
-// run's attempt is dead, because this run holds the environment's lease, so only its commit matters.
+// undoing a newer one. firstParent is the branch's history, newest first, back to at least the commits that the records
+// name.
+//
+// token is that of the run's [Attempt], or "" before the run has written it. With "", only the commits are compared:
+// this run holds the environment's lease, so no other attempt can still be running.
 func Fence(commit string, firstParent []string, attempt *Attempt, applied *Apply, token string) error {
 	here := slices.Index(firstParent, commit)
 	if here < 0 {

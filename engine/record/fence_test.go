@@ -8,8 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// soundness: a re-run wave job, or a database restored from a backup, applies an
-// older commit.
+// An older commit must not apply, as it could after a CI job is run again or a database is restored from a backup.
 func TestFence(t *testing.T) {
 	t.Parallel()
 	line := []string{sha3, sha2, sha1} // newest first
@@ -50,8 +49,7 @@ func TestFence(t *testing.T) {
 	}
 }
 
-// What an apply that did not finish changed is part of the next one's
-// change, whatever came in between.
+// The changes of an unfinished apply are part of the next apply, whatever commits came between them.
 func TestUnfinished(t *testing.T) {
 	t.Parallel()
 	line := []string{sha4, sha3, sha2, sha1} // newest first
@@ -80,9 +78,8 @@ func TestUnfinished(t *testing.T) {
 	}
 }
 
-// I5: whatever runs try in whatever order, commits whose apply starts in an
-// environment never go back along the first-parent line, and after a run wrote
-// its attempt no older run passes.
+// In any order of runs, the commits whose applies start never go back along the first parents. Once a run has written
+// its attempt, Fence stops every older run.
 func TestAppliesOnlyGoForward(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -22,17 +22,18 @@ type FreezeAct struct {
 // maxActs bounds Holds.Acts.
 const maxActs = 100
 
-// Act applies a freeze or unfreeze once, in the order in which people gave them. Comments may be read
-// again, late or out of order. overruled reports that a later act decides for some of its members.
+// Act applies a freeze or an unfreeze. Each takes effect once, in the order in which people gave them, although
+// comments may be read again, late or out of order. overruled reports that a later one overrides it for some of its
+// members.
 func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	act.At = act.At.UTC().Truncate(time.Second) // the resolution of a comment's time
 	if n := len(h.Acts); n > 0 && act.Comment == "" && h.Acts[n-1].At.After(act.At) {
-		act.At = h.Acts[n-1].At // the command line acts now, whatever its clock says
+		act.At = h.Acts[n-1].At // a command-line act is the newest, whatever its clock says
 	}
 	at := slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.Comment != "" && a.Comment == act.Comment })
 	if at < 0 {
 		if act.Comment != "" && len(h.Acts) >= maxActs && !act.At.After(h.Acts[0].At) {
-			return true // the acts that followed it are no longer known
+			return true // too old: the acts after it may have been dropped
 		}
 		at = slices.IndexFunc(h.Acts, func(a FreezeAct) bool { return a.At.After(act.At) })
 		if at < 0 {
@@ -53,8 +54,8 @@ func (h *Holds) Act(act FreezeAct) (overruled bool) {
 	return overruled
 }
 
-// apply changes the holds as a freeze or an unfreeze asks. An act may be replayed, so a freeze copies what its earlier
-// hold, in before, had recorded to follow renamed roots.
+// apply changes the holds as a freeze or an unfreeze asks. If a freeze is applied again, it copies from its earlier
+// hold, in before, the fields that recognise renamed roots.
 func (h *Holds) apply(act FreezeAct, before []Hold) {
 	hold := Hold{Cause: Frozen, Members: act.Members, By: act.By, Reason: act.Reason, Timestamp: act.At.Format(time.RFC3339)}
 	for _, old := range before {
@@ -121,6 +122,6 @@ func (h *Holds) ShareFreeze(other Holds) {
 	if slices.ContainsFunc(h.Acts, func(act FreezeAct) bool { return len(act.Members) == 0 && !act.At.Before(since) }) {
 		return
 	}
-	hold.Except = nil // they are the other workspace project's roots
+	hold.Except = nil // the exceptions name the other project's roots
 	h.Holds = append(slices.Clip(h.Holds), hold)
 }

@@ -20,8 +20,7 @@ func openOne(id string) OpenGroup {
 	}
 }
 
-// A group is open from its begin to its end or release, whatever the others do; each move
-// is made once.
+// A group is locked from Begin until End or Release, whatever other groups do. Repeating a call changes nothing.
 func TestAGroupIsOpenUntilItEndsOrIsReleased(t *testing.T) {
 	t.Parallel()
 	g := Groups{Env: "prod"}
@@ -46,8 +45,7 @@ func TestAGroupIsOpenUntilItEndsOrIsReleased(t *testing.T) {
 	}
 }
 
-// A record that can't be read is never read as "no group is open", nor is one that
-// somebody else wrote shown to anybody.
+// An invalid record is an error. It must not be read as "no group is locked", and its text must not be shown.
 func TestGroupsThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	with := func(change func(*OpenGroup)) string {
@@ -90,7 +88,6 @@ func TestGroupsThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Ten thousand groups are read and looked through like one.
 func TestTenThousandGroupsAreRead(t *testing.T) {
 	t.Parallel()
 	g := Groups{Env: "prod"}

@@ -82,8 +82,8 @@ type Hold struct {
 	Timestamp string `json:"timestamp"`
 	// States has a hash of each frozen root's state location, to recognise the root under a new name.
 	States map[string]string `json:"states,omitempty"`
-	// Steps has the kind of every member that has no Terraform state, while one of them is frozen, to recognise that one
-	// under a new name.
+	// Steps has the kind of every member without a Terraform state, while one of them is frozen. If the frozen one is
+	// renamed, it is recognised as a new member of the same kind.
 	Steps map[string]string `json:"steps,omitempty"`
 	// Covers maps each further step of a frozen component to the member, one of Members, whose freeze also stops it.
 	Covers map[string]string `json:"covers,omitempty"`
@@ -102,8 +102,8 @@ func (h Hold) Has(member string) bool {
 // Stop is why the last apply did not finish a member. It has no text from a plan or a log.
 type Stop struct {
 	Cause Cause `json:"cause"`
-	// By is the component of a Dependency, the member that a Queued one waits for, the environment of After,
-	// the commit of Reverted, or who froze or cancelled the member.
+	// By depends on Cause: the component for Dependency, the awaited member for Queued, the environment for After, the
+	// commit for Reverted, or the user who froze or cancelled the member.
 	By string `json:"by,omitempty"`
 	// Merges are the commits that the earlier environment must apply first. Until is when the wait after that apply ends.
 	Merges []string  `json:"merges,omitempty"`

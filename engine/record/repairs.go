@@ -53,7 +53,7 @@ type PassedGate struct {
 // RepairStatus says how far a repair is.
 type RepairStatus string
 
-// The statuses of a repair. One that is running without the environment's lease was interrupted.
+// The statuses of a repair. If one is RepairRunning and nobody holds the environment's lease, it was interrupted.
 const (
 	RepairWaiting RepairStatus = "waiting"
 	RepairRunning RepairStatus = "running"

@@ -47,7 +47,7 @@ func (l Line) Comment() string {
 // for redirections and would write to a file named as the next word.
 func (l Line) Command() string {
 	subject := l.plan() + flag("env", l.Env)
-	if !project.OfChange(l.Op) { // a deployment's op is the same in every environment
+	if !project.OfChange(l.Op) { // other ops are the same in every environment, so show --env first
 		subject = flag("env", l.Env) + l.plan()
 	}
 	line := "chant approve " + l.Op + " " + l.Gate + subject +

@@ -47,7 +47,7 @@ func NotCoveredReason(c cover.Report) string {
 	for i, v := range uncovered {
 		reasons[i] = v.Member + ": " + v.Reason
 	}
-	due := len(c.Members) // as the status counts them
+	due := len(c.Members) // the members with changes, as the commit status counts them
 	for _, v := range c.Members {
 		if v.Status == cover.NothingToDo {
 			due--

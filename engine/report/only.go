@@ -40,8 +40,8 @@ func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) 
 	doc.Members = kept(doc.Members, func(m changeset.Member) bool { return member(m.Member) })
 	doc.Entries = kept(doc.Entries, func(e changeset.Entry) bool { return member(e.Member) && entry(e) })
 	inAll, inPart := changedIn(r.ChangeSet.Entries), changedIn(doc.Entries)
-	// Keep the code that a kept change triggers. Code that no change triggers belongs to the whole root, which is tested
-	// with an entry that has no address.
+	// Keep the provisioners and actions that a kept change triggers. One that no change triggers belongs to the whole
+	// root, and is kept if the filter accepts an entry of that root without an address.
 	runs := func(root, address string) bool {
 		block := resourceOf(root, address)
 		return inPart[block] || !inAll[block] && member(root) && entry(changeset.Entry{Member: root})

@@ -9,7 +9,7 @@ import (
 type Part struct {
 	Root string `json:"root"`
 	Name string `json:"name,omitempty"`
-	// Shared selects what other merges add to a change that is also the pull request's own.
+	// Shared makes the part stand only for what other merges add to a change that the pull request also makes.
 	Shared bool `json:"shared,omitempty"`
 }
 
@@ -21,5 +21,6 @@ func PartOf(e changeset.Entry) Part {
 // Share returns the part with Shared set.
 func (p Part) Share() Part { return Part{Root: p.Root, Name: p.Name, Shared: true} }
 
-// OutputsOf returns the part for all outputs of a root. Merges do not list theirs, so it can only be shared.
+// OutputsOf returns the part for all outputs of a root. Merge records do not list their changes to outputs, so this
+// part is never attributed to one merge alone.
 func OutputsOf(root string) Part { return Part{Root: root, Name: "outputs"} }

@@ -271,7 +271,7 @@ type CoverBy struct {
 	Op     string        `json:"op,omitempty"` // of that gate
 }
 
-// WaveStatus is how a wave or round stands.
+// WaveStatus is the state of a wave or a round.
 type WaveStatus string
 
 // The statuses of a wave or a round. There is no "covered" status, because a covered wave applies at once; Via records
@@ -336,8 +336,8 @@ type RoundMember struct {
 	Reads  []Read `json:"reads"`
 }
 
-// Read is one upstream output as it was planned with and as it stands now.
-// Both values are shown redacted when sensitive.
+// Read is one upstream output, with the value that was planned with and the current one. Both are redacted if
+// sensitive.
 type Read struct {
 	From    string `json:"from"` // component
 	Output  string `json:"output"`

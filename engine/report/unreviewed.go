@@ -44,5 +44,5 @@ func (r *Report) SetApproval(a Approval) {
 			first = append(first, m.Warning())
 		}
 	}
-	r.Warnings = append(first, r.Warnings...) // a note may have no room for all
+	r.Warnings = append(first, r.Warnings...) // first, because a note may have no room for all warnings
 }

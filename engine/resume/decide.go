@@ -12,7 +12,7 @@ import (
 // Place identifies the new apply that would resume from a [Record].
 type Place struct {
 	Env, Op, Gate, Head, Base string
-	FanOut                    digest.Digest // of what it selected
+	FanOut                    digest.Digest // the digest of the selected components
 	Promote                   bool
 }
 
@@ -47,7 +47,7 @@ func (r Record) Of(p Place) string {
 type Plan struct {
 	cover.Side
 
-	Nothing   map[string]bool   // as PlanSet of the shell says it
+	Nothing   map[string]bool   // the members whose planner reports nothing to apply
 	Component map[string]string // by member
 	Reads     map[string][]Read // by member
 	// Later marks the members of gated waves after the first. Each is planned and decided again when its wave is reached,

@@ -57,8 +57,8 @@ func side(t *testing.T, parts ...changeset.Part) cover.Side {
 	return s
 }
 
-// stopped is an apply of net, app and db of which net applied and app failed: the
-// record it left, and all that stands when it is to be carried on.
+// stopped is an apply of net, app and db in which net applied and app failed. It has the record that the apply left,
+// and the plan and the ledger at the time of resuming.
 type stopped struct {
 	t      *testing.T
 	record Record
@@ -197,8 +197,8 @@ func TestWhatALaterWaveReadsIsNotHeldAgainstTheRecord(t *testing.T) {
 	}
 }
 
-// What a group left is planned with the values its others applied with. Whether these
-// were approved is the coverage's to say.
+// The remaining members of a group are planned with the outputs that the others have applied. The coverage check, not a
+// hash, decides whether those values were approved.
 func TestAValueFromWithinAGroupIsComparedByCoverage(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaGate)
@@ -284,7 +284,7 @@ func TestARecordIsRefusedForEachConditionThatDoesNotHold(t *testing.T) {
 	}
 }
 
-// Only approvals of what is still to apply have to stand.
+// Only the approvals of members that have yet to apply must still be valid.
 func TestAMergeWhoseMembersAllAppliedMayBeRevoked(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaMerges)
@@ -294,7 +294,7 @@ func TestAMergeWhoseMembersAllAppliedMayBeRevoked(t *testing.T) {
 	}
 }
 
-// What is left and has nothing to apply any more needs no approval.
+// A remaining member that no longer has changes needs no approval.
 func TestAMemberLeftWithNothingToApplyNeedsNoApproval(t *testing.T) {
 	t.Parallel()
 	for _, via := range []string{record.ViaGate, record.ViaRelease} {
@@ -309,7 +309,7 @@ func TestAMemberLeftWithNothingToApplyNeedsNoApproval(t *testing.T) {
 	}
 }
 
-// Nor does the gate of a component that applied whole have to stand.
+// The approval at the gate of a component that has fully applied need not be valid any more.
 func TestAGateWhoseComponentAppliedMayHaveFallen(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaRelease)
@@ -323,7 +323,7 @@ func TestOnlyWhatCompletedCarriesOver(t *testing.T) {
 	t.Parallel()
 	s := stopAfterNet(t, record.ViaGate)
 	s.record.Failed = []string{"app", "db", "net2"}
-	// Of app only an output is left, which a plan shows in its digest alone.
+	// Only an output of app is left to change, which shows in the plan's digest but not in its entries.
 	s.plan.Side = side(t, part(t, "net", "d"), part(t, "app", "e"), part(t, "db", "c", "db"))
 	covered, reason := s.decide()
 	for _, v := range covered.Members {

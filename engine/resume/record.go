@@ -20,9 +20,9 @@ import (
 // Record says how far an apply got. It has only the digests of plans, and only hashes of the outputs that they read, which
 // are compared and never used as values.
 type Record struct {
-	Digest    digest.Digest `json:"digest"`    // component-fan-out of what the apply selected
+	Digest    digest.Digest `json:"digest"`    // the graph.FanOutDigest of the selected components
 	Completed []string      `json:"completed"` // components that applied whole, sorted
-	Failed    []string      `json:"failed"`    // components that did not end well; they carry nothing over
+	Failed    []string      `json:"failed"`    // components that did not succeed
 	// Waves are the waves that have gates, with their statuses. It is empty if waves have no gates.
 	Waves []report.Wave `json:"waves,omitempty"`
 	// PrApply or Promote is set, never both, depending on the command that ran the apply.
@@ -47,10 +47,10 @@ type Apply struct {
 	Base string `json:"base"`
 	// Digest is the document approved at the gate, or the one the merges covered.
 	Digest     digest.Digest `json:"digest"`
-	Via        string        `json:"via"` // record.ViaGate or record.ViaMerges, of a promote record.ViaRelease
+	Via        string        `json:"via"` // record.ViaGate, record.ViaMerges or, for a promote, record.ViaRelease
 	ApprovedBy []string      `json:"approvedBy"`
 	Merges     []Merge       `json:"merges,omitempty"`
-	Gates      []Gate        `json:"gates,omitempty"` // of components, via release
+	Gates      []Gate        `json:"gates,omitempty"` // the components' gates, if Via is record.ViaRelease
 	// Reads are what each member's plan read, by member.
 	Reads map[string][]Read `json:"reads"`
 }
@@ -68,7 +68,7 @@ type Merge struct {
 type Gate struct {
 	Op         string        `json:"op"` // the component
 	Gate       string        `json:"gate"`
-	Digest     digest.Digest `json:"digest"` // the approved document, or the composition where nothing is planned
+	Digest     digest.Digest `json:"digest"` // of the approved plan or, without a plan, of the component
 	ApprovedBy []string      `json:"approvedBy"`
 }
 

@@ -70,7 +70,7 @@ func TestARecordOfAnotherShapeIsRefused(t *testing.T) {
 			}
 		})
 	}
-	promote := stopAfterNet(t, record.ViaGate).record // of a release with a gate of its own
+	promote := stopAfterNet(t, record.ViaGate).record // a promote that was approved at its own gate
 	promote.Promote, promote.PrApply = promote.PrApply, nil
 	if text, err := promote.JSON(); err != nil {
 		t.Error(err)

@@ -8,10 +8,11 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// A root adopts an earlier merge when it is added, or begins to use a file, while that merge's code has not run
-// in the whole environment. From then on it is as if the root had passed the merge with an empty plan.
+// A root "adopts" an earlier merge if it starts to use that merge's code, as a new root or through a new file, before
+// the code has run in the whole environment. The merge is then treated like one that gave the root an empty plan.
 
-// WithAdopted returns the idle merges of each root, with those that it adopts.
+// WithAdopted returns, by root, the merges whose code it has not run: those in idle, which gave it an empty plan, and
+// those in adopted, whose code it began to use later.
 func WithAdopted(idle map[string]record.Idle, adopted map[string][]record.IdleMerge) map[string]record.Idle {
 	if len(adopted) == 0 {
 		return idle
@@ -24,7 +25,8 @@ func WithAdopted(idle map[string]record.Idle, adopted map[string][]record.IdleMe
 	return all
 }
 
-// IdleAndAdopted returns s.Idle, plus the earlier merges that each root adopts through a merge that it has yet to apply.
+// IdleAndAdopted returns s.Idle, plus the earlier merges whose code each root begins to use with a merge that it has
+// yet to apply.
 func (s Span) IdleAndAdopted() map[string]record.Idle {
 	idle := s.Idle
 	for _, m := range slices.Backward(s.Merges) {
@@ -53,8 +55,8 @@ func (s Span) IdleUnderNewNames(pending map[string]string) map[string]record.Idl
 	return idle
 }
 
-// Adoptable returns the merges that some root has yet to run: the idle ones, and then the unapplied ones, oldest first. A
-// merge is marked unreviewed if it lacks an approval for any root.
+// Adoptable returns the merges whose code some root has yet to run: those that gave it an empty plan, and then the
+// unapplied ones, oldest first. A merge is marked unreviewed if it lacks an approval for any root.
 func (s Span) Adoptable() (all []record.IdleMerge) {
 	add := func(m record.IdleMerge) {
 		m.Adopted = true
@@ -82,9 +84,9 @@ func (s Span) Adoptable() (all []record.IdleMerge) {
 	return all
 }
 
-// Adopt returns the merges that each root adopts. commits has, by root, the merges that edited the files which it
-// begins to use. A root does not adopt a merge that it carries anyway, unless that is reverted: the revert undid
-// only the edits to the files that the root used then.
+// Adopt returns, by root, the earlier merges whose code the root starts to use. commits has, by root, the merges that
+// edited its new files. A merge that already changes the root directly is omitted, unless it was reverted: the revert
+// undid only the edits to the files that the root used then.
 func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	if len(commits) == 0 {
 		return nil

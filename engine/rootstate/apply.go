@@ -38,7 +38,8 @@ type Apply struct {
 	Busy Stops
 	// Reverted has the roots with a change that a newer commit undoes.
 	Reverted Stops
-	// Quorum has each user's approvals of single plans, which may add up. Idle has the idle merges of each root.
+	// Quorum has each user's approvals of single plans, which may add up. Idle has, by root, the merges whose code has
+	// not run because they gave it an empty plan.
 	Quorum Quorum
 	Idle   map[string]record.Idle
 }
@@ -94,8 +95,8 @@ func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[str
 		return first.Members[0], first.Also[root]
 	}
 	approved, atGates := a.withoutApprovedMerges(root, approved)
-	// The plan of a merge that was reverted exactly may cover the root, but must not hide an older plan. So try with and
-	// without such plans.
+	// The plan of a merge that was reverted exactly may cover the root, but must not hide an older plan. So try with
+	// and without the plans of reverted merges.
 	uncancelled := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return !p.AtGate && a.Cancels(p.Commit, root) })
 	var verdicts []cover.Verdict
 	for _, plans := range [][]cover.Merge{approved, uncancelled} {
@@ -153,7 +154,7 @@ func (a Apply) unused(root string, approved []cover.Merge) (plans []cover.Merge)
 		}
 		p.Includes = slices.DeleteFunc(slices.Clone(p.Includes), func(in cover.Included) bool { return !in.Deployed && a.HasApplied(root, in.Commit) })
 		p.Attempted = started >= 0 && started <= slices.Index(a.Commits, p.Commit)
-		cancelled := hold.Merge == p.Commit && !p.AtGate // an approval by merge can be recorded after the cancel
+		cancelled := hold.Merge == p.Commit && !p.AtGate // an approval by merging may be dated after the cancel
 		if hold.Cause != "" && (p.Timestamp <= hold.Timestamp || cancelled) {
 			p.Held = map[string]string{root: a.describe(hold)}
 		} else if why := a.voided(p, root); why != "" {
@@ -185,8 +186,9 @@ func (a Apply) HoldOn(root string) record.Hold {
 	return record.Hold{}
 }
 
-// NeedsApproval reports whether no approval covers a root, and an approval of its present plan would let it start.
-// By root, a plan that reads an unknown output is approved only after its upstream has applied.
+// NeedsApproval reports whether no approval covers a root, and approving its present plan would let it start. If roots
+// apply separately, it is false for a plan that reads an unknown output, which is approved after its upstream has
+// applied.
 func (a Apply) NeedsApproval(v cover.Verdict) bool {
 	p := a.Plans[v.Member]
 	awaitsUpstream := p.Hole && a.ByRoot

@@ -33,7 +33,7 @@ func (s Span) isBelow(m cover.Included, v Vote, root string) bool {
 	if !m.Deployed {
 		return slices.Contains(v.OnTopOf, m.Commit)
 	}
-	// A root may have adopted the merge after that plan.
+	// Skip a merge whose code the root began to use only later (Adopted), because that may be after the vote's plan.
 	return slices.ContainsFunc(s.Idle[root].Merges, func(idle record.IdleMerge) bool { return idle.Commit == m.Commit && !idle.Adopted })
 }
 

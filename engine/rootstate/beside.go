@@ -11,9 +11,9 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Applies by root can overlap. Before a newer one plans, each running one hands the environment over:
-// what it has finished is recorded, and it reserves the roots that it may still change. From then on it
-// starts and records only those, and the newer one skips them and the roots that are linked to them.
+// Applies can overlap if roots apply separately. Before a newer apply plans, each running one records what it has
+// finished, and reserves the roots that it may still change. From then on it starts and records only those roots. The
+// newer apply skips them and the roots that are linked to them.
 
 // Reserved returns the roots that a running apply may still change. stops are those that it did not start.
 func Reserved(passes run.Passes, stops Stops) (roots []string) {
@@ -97,7 +97,8 @@ func (e Env) Own(a Apply, token string) func(root string) bool {
 	return func(root string) bool { return !a.Busy[root].Busy() }
 }
 
-// markSettled notes in the attempt that an apply by root has recorded its roots, apart from those that it reserves.
+// markSettled notes in the attempt record that an apply has recorded the outcome of each root, except those that it
+// reserves. It is for environments whose roots apply separately.
 func (e *Env) markSettled(a Apply, end End) {
 	continues := e.Continues(end.Token)
 	if !continues {

@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// CancelMerge holds some roots of a merge until a person resumes them, or approves a new plan.
+// CancelMerge stops some roots from applying a merge until a person resumes them, or approves a new plan.
 func (e *Env) CancelMerge(merge string, roots []string, by, timestamp string) {
 	hold := record.Hold{Cause: record.Cancelled, Merge: merge, Members: roots, By: by, Reason: "was cancelled by " + by, Timestamp: timestamp}
 	e.Holds.Holds = append(e.Holds.Holds, hold) // older holds stay, because they also stop older commits
@@ -17,8 +17,8 @@ func (r Range) OwnedBy(merge string, roots []string) []string {
 	return slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return !slices.Contains(r.owners(root), merge) })
 }
 
-// isHeldBy reports whether a hold matters to this apply. The cancel of a merge does not if the range lacks that
-// merge, or the root has applied it.
+// isHeldBy reports whether a hold stops a root in this apply. A hold that cancels a merge does so only if the range has
+// that merge and the root has not applied it.
 func (r Range) isHeldBy(h record.Hold, root string) bool {
 	return h.Merge == "" || slices.Contains(r.Commits, h.Merge) && !r.HasApplied(root, h.Merge)
 }

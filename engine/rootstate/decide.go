@@ -57,11 +57,11 @@ func (a Apply) ownStop(root string, v cover.Verdict, now time.Time) record.Stop 
 		return record.Stop{Cause: record.PlanFailed}
 	case v.Status == cover.Uncovered && awaitsRetry:
 		return record.Stop{Cause: hold.Cause, Started: a.StartedAt(root)}
-	case wait.Cause != "" && a.ByRoot: // an apply as a whole asks for its approval before it waits
+	case wait.Cause != "" && a.ByRoot: // if all roots apply together, the approval comes first
 		return wait
 	case a.NeedsApproval(v):
 		return record.Stop{Cause: record.NotApproved}
-	case v.Status == cover.Covered && p.Wave < a.OnlyWave: // its wave has its own run
+	case v.Status == cover.Covered && p.Wave < a.OnlyWave: // an earlier wave, which another run applies
 		return record.Stop{Cause: record.NotStarted}
 	}
 	return record.Stop{}
@@ -136,18 +136,19 @@ func (a Apply) Frozen() Stops {
 	return nil
 }
 
-// stopAll decides an apply as a whole: one stop, or a closed gate, stops every root with changes.
+// stopAll is for an environment whose roots apply together. There, one stopped root or a closed gate stops every root
+// with changes.
 func (a Apply) stopAll(stops Stops) Stops {
 	if a.Approved && len(stops) == 0 {
 		return stops
 	}
 	for root, p := range a.Plans {
-		// After an apply by root, only a root's recorded stop shows that it was partly applied, so an empty plan does not
-		// prove it unchanged.
+		// If the last apply advanced roots separately, only a root's recorded stop shows that it was partly applied. An
+		// empty plan then does not prove that the root is unchanged.
 		partlyApplied := a.Unfinished == "" && a.StartedAt(root) != ""
 		unchanged := p.Empty && !partlyApplied && !a.Holds.Stopped[root].Busy()
 		switch cause := stops[root].Cause; {
-		case unchanged && cause == record.NotApproved: // only its group has changes
+		case unchanged && cause == record.NotApproved: // only other roots of its group have changes
 			delete(stops, root)
 		case !unchanged && cause == "":
 			stops[root] = record.Stop{Cause: record.NotStarted}

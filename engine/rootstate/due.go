@@ -120,7 +120,7 @@ func (n News) unblocks() bool { return n.approved || len(n.released) > 0 }
 func (n News) Repeats() bool { return n.known && !n.unblocks() }
 
 // Resumes reports whether a server should apply again although no gate of its stored run has opened. If roots advance
-// separately, that run does not know the gates of earlier runs, so any new approval counts.
+// separately, any new approval is a reason to, because the stored run does not know the gates of earlier runs.
 func (n News) Resumes(byRoot bool) bool {
 	newApproval := n.hotfix || (byRoot && n.approved)
 	return n.known && (len(n.released) > 0 || newApproval)
@@ -148,7 +148,7 @@ func (e Env) Due(n News, last *record.Mark) reconcile.Apply {
 		apply.Last = reconcile.Stopped
 		apply.Requested = last.Approvals == requested
 		apply.Changed = n.unblocks() && last.News != n.Mark().News
-	case e.Attempted() == n.commit: // a server leaves no mark
+	case e.Attempted() == n.commit: // a server stores no record.Mark
 		apply.Last = reconcile.Stopped
 		apply.Changed = n.unblocks() && (n.known || n.newest > e.Attempt.StartedAt)
 	}

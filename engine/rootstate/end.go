@@ -29,8 +29,8 @@ type End struct {
 	StartedAt, EndedAt string
 	// States is nil if the apply does not track the states of roots.
 	States []StateUse
-	// Ran are the roots that have applied changes at the commit. Idle has the idle merges to record for the other roots;
-	// see History.
+	// Ran are the roots that have applied changes at the commit. Idle has, for the other roots, the merges whose code
+	// has not run; see History.
 	Ran  []string
 	Idle map[string]record.Idle
 }
@@ -87,7 +87,7 @@ func (a Apply) Left(end End) Stops {
 	switch {
 	case end.Record != nil:
 		return nil
-	case a.Plans == nil: // nothing is known to have changed
+	case a.Plans == nil: // planning failed, so the earlier stops stay
 		return a.Holds.Stopped
 	}
 	left := Stops{}
@@ -188,14 +188,14 @@ func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bo
 func (a Apply) newHold(root string, cause record.Cause, end End) (_ record.Hold, held bool) {
 	hold := record.Hold{Cause: cause, Members: []string{root}, Timestamp: end.EndedAt}
 	switch {
-	case end.Results == nil || end.Stops[root].Cause != "": // the run did nothing to it
+	case end.Results == nil || end.Stops[root].Cause != "": // the run did not start this root
 		return hold, false
 	case cause == record.Cancelled:
 		hold.Reason = "was " + end.Cancelled
 	case cause == record.Failed && a.ByRoot:
 		hold.Reason = "failed"
 		hold.Source = a.Plans[root].Source
-	case cause == record.ReadChanged && a.ByRoot: // its round may be approved before this is stored
+	case cause == record.ReadChanged && a.ByRoot: // use the start time, so a later approval of its round counts
 		hold.Reason = "stopped because an output that it reads changed"
 		hold.Timestamp = end.StartedAt
 	default:
@@ -220,8 +220,8 @@ func (e *Env) advance(a Apply, finished func(root string) bool) {
 	}
 }
 
-// AfterCommands records which commands of a correction have not passed. Their commit counts as applied
-// already, so nothing else would select them again.
+// AfterCommands records which command steps of a drift correction did not succeed. Their commit already counts as
+// applied, so nothing else would run them again.
 func (e *Env) AfterCommands(commit string, results map[string]Result) {
 	if e.Holds.Stopped == nil {
 		e.Holds.Stopped = Stops{}

@@ -4,8 +4,8 @@ import (
 	"time"
 )
 
-// FailedAt returns when an apply last left a root partly applied, or the zero time. Without a hold, only the
-// start of that apply is known.
+// FailedAt returns when an apply last left a root partly applied, or the zero time. If no hold records the failure, it
+// returns the start of that apply.
 func (e *Env) FailedAt(root string) time.Time {
 	stop := e.Holds.Stopped[root]
 	interrupted := needsRetry(stop.Cause) || stop.Cause.Lost()

@@ -17,8 +17,8 @@ type FileChange struct {
 	Needs []gate.Need
 }
 
-// NotRun returns, oldest first, the merges whose changes to a root take effect with its next apply: the unreviewed
-// ones that it has passed with an empty plan, and the unapplied ones.
+// NotRun returns, oldest first, the merges whose changes to a root take effect with its next apply: the unreviewed ones
+// that gave it an empty plan, and the unapplied ones.
 func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
 	for _, idle := range passed.Merges {
 		if r.isUnreviewed(root, idle) {
@@ -40,7 +40,7 @@ func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
 // returns what some changed inputs of a root need.
 func (r Range) RequireFileOwners(plans []cover.Merge, c FileChange, needsOf func(root string, files []string) []gate.Need) {
 	at := slices.Index(r.Commits, c.Merge.Commit)
-	passed := at < 0 || r.HasApplied(c.Root, c.Merge.Commit) // so no later plan lists it as unapplied
+	passed := at < 0 || r.HasApplied(c.Root, c.Merge.Commit) // deployed already, so no later plan lists it
 	if at < 0 {
 		at = len(r.Commits)
 	}

@@ -57,11 +57,11 @@ type Past struct {
 // History is what the merges behind an apply mean for one root.
 type History struct {
 	// Awaits are the merges that the earlier environments must finish before the root's code runs. Reads are the merges
-	// that change, in an earlier environment, a state that the root reads, so that even an empty plan waits.
+	// that change a state which the root reads from an earlier environment. Even an empty plan waits for Reads.
 	Awaits, Reads []string
 	// Dropped and Revoked are the reasons why some approvals do not count for the root.
 	Dropped, Revoked []Void
-	// Idle are the merges to record as idle for the root if its plan is empty.
+	// Idle are the merges to record as not yet run, if the root's plan is empty.
 	Idle []record.IdleMerge
 }
 
@@ -133,8 +133,8 @@ func (a Apply) unapplied(m record.Merge, root string) Concern {
 	return a.concerns(m, root)
 }
 
-// carried returns the merges whose edits to a root have yet to run, oldest first: those that it has passed with an
-// empty plan or adopted, and the unapplied ones. A merge and its exact revert cancel.
+// carried returns the merges whose edits to a root have yet to run, oldest first: those that gave it an empty plan,
+// those whose code it began to use later, and the unapplied ones. A merge and its exact revert cancel each other.
 func (a Apply) carried(past Past, root string) (merges []record.Merge) {
 	idle := past.Idle[root].Merges
 	for _, m := range idle {
@@ -144,7 +144,7 @@ func (a Apply) carried(past Past, root string) (merges []record.Merge) {
 		return a.unapplied(m, root) == Direct && indexOfIdle(idle, m.Commit) < 0
 	})...)
 
-	// Reading the code is slow, and changes nothing while every merge is approved.
+	// Finding reverts means reading the code, which is slow. It matters only if a merge is revoked or unreviewed.
 	matters := func(m record.Merge) bool {
 		_, revoked := past.Revoked[m.Commit]
 		return revoked || a.asIdle(past, m, root).Unreviewed
@@ -165,14 +165,14 @@ func (a Apply) revokedOutputs(past Past, root string) []record.Merge {
 		return !revoked || !slices.Contains(Readers(m), root)
 	}
 	merges := past.oldestFirst(func(m record.Merge) bool { return a.unapplied(m, root) > Unconcerned })
-	if len(slices.DeleteFunc(slices.Clone(merges), other)) == 0 { // reading the code is slow
+	if len(slices.DeleteFunc(slices.Clone(merges), other)) == 0 { // skip the slow search for reverts
 		return nil
 	}
 	return slices.DeleteFunc(past.uncancelled(merges, a.Upstream[root]...), other)
 }
 
-// untried returns the merges whose code a root would run for the first time: its unapplied and idle merges, and recent
-// merges that edited files which the root began to use only later.
+// untried returns the merges whose code a root would run for the first time: its unapplied merges, those that gave it
+// an empty plan, and recent merges that edited files which the root began to use only later.
 func (a Apply) untried(past Past, root string) []record.Merge {
 	if len(a.Earlier) == 0 || !a.Plans[root].Runs {
 		return nil

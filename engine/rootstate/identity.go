@@ -17,8 +17,8 @@ type Identity struct {
 	Kind string
 }
 
-// Follow brings the records up to date with the roots that a commit has. A record stays with a name, and
-// also goes to the root that now has its state.
+// Follow updates the freezes, running steps and idle merges for the roots that a commit has. Each record keeps its
+// root's name, and also applies to the root that now has the same Terraform state.
 func (e *Env) Follow(roots []Identity) {
 	e.Holds.Holds = slices.Clone(e.Holds.Holds)
 	for i, hold := range e.Holds.Holds {
@@ -93,7 +93,7 @@ func followSteps(hold record.Hold, roots []Identity) record.Hold {
 // components.
 func followFreeze(hold record.Hold, roots []Identity) record.Hold {
 	states := map[string]string{}
-	components := map[string]string{} // a frozen root of each
+	components := map[string]string{} // by component, one of its frozen roots
 	for _, name := range hold.Members {
 		if hold.States[name] != "" {
 			states[name] = hold.States[name]
@@ -131,7 +131,7 @@ func followIdle(before map[string]record.Idle, roots []Identity) map[string]reco
 				followed = true
 			}
 		}
-		if !followed { // it may be enabled again
+		if !followed { // keep the record of a missing root, which may be enabled again
 			after[name] = idle
 		}
 	}
@@ -147,8 +147,8 @@ func joinIdle(merges, more []record.IdleMerge) []record.IdleMerge {
 	return merges
 }
 
-// Inherit copies the freezes, idle merges and left-out states of a former environment whose states moved to this
-// one. It does so only once.
+// Inherit copies records from a former environment whose states moved to this one: its freezes, the merges whose code
+// has not run, and the states that no root declares. It does so only once.
 func (e *Env) Inherit(former Env) {
 	if slices.Contains(e.Holds.Inherited, former.Name) {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// idle returns the merges to record as idle for a root whose plan is empty. It includes the approved merges, because their
-// approvals can still be revoked.
+// idle returns the merges to record as not yet run for a root whose plan is empty. It includes the approved merges,
+// because their approvals can still be revoked.
 func (a Apply) idle(past Past, root string, carried []record.Merge) (all []record.IdleMerge) {
 	for _, m := range carried {
 		all = append(all, a.asIdle(past, m, root))
@@ -51,8 +51,8 @@ func indexOfIdle(merges []record.IdleMerge, commit string) int {
 	return slices.IndexFunc(merges, func(m record.IdleMerge) bool { return m.Commit == commit })
 }
 
-// isUnreviewed reports whether an idle merge lacks an approval, and is not already counted among the root's
-// unapplied merges.
+// isUnreviewed reports whether a merge that gave a root an empty plan lacks an approval, and is not already counted
+// among the root's unapplied merges.
 func (r Range) isUnreviewed(root string, m record.IdleMerge) bool {
 	unapplied := !m.Adopted && slices.Contains(r.Commits, m.Commit) && !r.HasApplied(root, m.Commit)
 	return m.Unreviewed && !unapplied
@@ -74,7 +74,7 @@ func (a Apply) isReviewed(past Past, m record.Merge, root string) bool {
 	})
 }
 
-// Unreviewed returns the merges that some roots, or all if roots is nil, have passed without an approval.
+// Unreviewed returns the unapproved merges that gave an empty plan to one of some roots, or to any if roots is nil.
 func (r Range) Unreviewed(idle map[string]record.Idle, roots []string) (all []cover.Included) {
 	for _, root := range slices.Sorted(maps.Keys(idle)) {
 		for _, m := range idle[root].Merges {
@@ -93,12 +93,13 @@ func (r Range) Unreviewed(idle map[string]record.Idle, roots []string) (all []co
 	return all
 }
 
-// Ran forgets the idle merges of some roots, because their code has now run under an approved plan.
+// Ran removes the record of the merges that gave some roots an empty plan, because their code has now run under an
+// approved plan.
 func (e *Env) Ran(roots []string) {
 	maps.DeleteFunc(e.States.Idle, func(root string, _ record.Idle) bool { return slices.Contains(roots, root) })
 }
 
-// recordIdle stores the record of each root that has advanced without running.
+// recordIdle stores, for each finished root that applied no changes, the merges whose code it has not run.
 func (e *Env) recordIdle(a Apply, end End, finished func(root string) bool) {
 	if e.States.Idle == nil {
 		e.States.Idle = map[string]record.Idle{}
@@ -114,7 +115,7 @@ func (e *Env) recordIdle(a Apply, end End, finished func(root string) bool) {
 	}
 }
 
-// WithRevoked returns a root's idle merges, with the revoked ones marked as unreviewed.
+// WithRevoked returns the merges that gave a root an empty plan, with the revoked ones marked as unreviewed.
 func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
 	idle.Merges = slices.Clone(idle.Merges)
 	for i, m := range idle.Merges {
@@ -126,8 +127,8 @@ func WithRevoked(idle record.Idle, revoked []record.Merge) record.Idle {
 	return idle
 }
 
-// RevocablePulls returns the sorted pull requests whose approved merges are idle for some root. Their code has not
-// run, so they can still be revoked.
+// RevocablePulls returns the sorted pull requests whose approved merges gave some root an empty plan. Their code has
+// not run, so they can still be revoked.
 func (e Env) RevocablePulls() (numbers []int) {
 	for _, idle := range e.States.Idle {
 		for _, m := range idle.Merges {

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// LeftOut is what a commit says about the roots that its root rules no longer declare.
+// LeftOut describes the roots that a commit's root rules (the patterns that declare roots) no longer declare.
 type LeftOut struct {
 	// States are the states whose roots the commit has stopped declaring since the last apply.
 	States map[string]record.LeftState
@@ -43,7 +43,7 @@ func (e *Env) KeepLeft(now LeftOut, roots []Identity) {
 	e.States.Missed = missed
 
 	awaited := map[string]string{}
-	maps.Copy(awaited, e.States.Awaited) // the commit that undoes a move may not apply
+	maps.Copy(awaited, e.States.Awaited) // keep the old ones: a commit that undoes a move may never apply
 	maps.Copy(awaited, now.Awaited)
 	maps.DeleteFunc(awaited, func(_, owner string) bool { return owner == "" })
 	e.States.Awaited = awaited
@@ -56,8 +56,8 @@ func (e *Env) releaseLeft(a Apply, finished func(root string) bool) {
 	})
 }
 
-// HasRun reports whether a root has applied a merge of a range, or is doing so. In an apply as a whole, that can be
-// so although the root's recorded commit has not advanced.
+// HasRun reports whether a root has applied a merge of a range, or is doing so. If all roots apply together, it can be
+// true before the root's recorded commit advances.
 func (e Env) HasRun(r Range, name, merge string) bool {
 	root := e.Root(name)
 	started := root.State.Started == merge || older(r.Commits, merge, root.State.Started)

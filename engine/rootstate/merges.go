@@ -90,7 +90,7 @@ func (r Range) Carries(m record.Merge, roots ...string) bool {
 	return slices.ContainsFunc(roots, func(root string) bool { return r.concerns(m, root) > Unconcerned })
 }
 
-// Carried returns the commits that any of the roots carries, newest first.
+// Carried returns the commits that may concern one of the roots and that this root has yet to apply, newest first.
 func (r Range) Carried(roots ...string) (commits []string) {
 	for _, m := range r.Merges {
 		if r.Carries(m, roots...) {
@@ -100,7 +100,7 @@ func (r Range) Carried(roots ...string) (commits []string) {
 	return commits
 }
 
-// Affects is like Carries, but ignores a merge that only changed upstream roots in which it never ran, as after a
+// Affects is like Carries, but ignores a merge that changed only upstream roots and never ran in them, as after a
 // revert. changes reports whether the apply's plan changes a root.
 func (r Range) Affects(m record.Merge, root string, changes func(root string) bool) bool {
 	ran := func(name string) bool {

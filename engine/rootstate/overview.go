@@ -85,14 +85,14 @@ type Overview struct {
 	Unsure []string
 }
 
-// Reached returns the newest commit that a root is up to date with. An environment that applies as a
-// whole does not advance after a failure, although some of its roots have.
+// Reached returns the newest commit that a root is up to date with. If all roots apply together, the environment's
+// commit does not advance after a failure, although some roots have applied.
 func (o Overview) Reached(name string) string {
 	root := o.Root(name)
 	further := ""
-	// An apply that plans nothing repeats the stops of the one before it.
+	// An apply that planned nothing keeps the previous apply's stops, so they say nothing about its own commit.
 	unplanned := o.Run.Status == string(report.PlanFailed) || slices.ContainsFunc(o.Unsure, o.StoppedAt)
-	// After an apply by root, a root without a stop may still be behind.
+	// If an earlier apply advanced roots separately, a root without a recorded stop may still be behind.
 	wasByRoot := len(o.Commits().Ahead) > 0
 	switch {
 	case o.Settings.ByRoot || len(o.Holds.Stopped) == 0:

@@ -113,7 +113,7 @@ func (q Quorum) Met(votes Votes, root string) Votes {
 func (a Apply) Counting(votes Votes, plan cover.Side, root string, withHeld bool) Votes {
 	plan = onlyRoot(plan, root)
 	return a.Quorum.Eligible(votes, root).Where(func(v Vote) bool {
-		v.Lacks = nil // one plan with the owners is enough
+		v.Lacks = nil // only one of the votes needs the owners; see Suffice
 		verdict := cover.Decide(a.unused(root, []cover.Merge{v.Merge}), plan, nil).Members[0]
 		return verdict.Status == cover.Covered || withHeld && verdict.Code == cover.CodeHeld
 	})

@@ -8,9 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// WithNewNames returns merges, newest first, in which each root has the name that later merges and then
-// pending gave it. So a new name does not hide what a root carries. A root keeps its name in a merge
-// that it has applied under that name.
+// WithNewNames returns copies of merges, newest first, in which each root has the name that later merges and then
+// pending gave it. So a rename does not hide a root's unapplied merges. A root keeps its name in a merge that it has
+// applied under that name.
 //
 // The copies only tell which roots a merge concerns. Approvals must be checked with the stored records.
 func WithNewNames(merges []record.Merge, pending map[string]string, applied func(root, commit string) bool) []record.Merge {

@@ -17,7 +17,7 @@ type Request struct {
 	Roots []string
 }
 
-// Scope says whose holds a request ends. The zero value ends none.
+// Scope says which failed or cancelled roots a request resumes. The zero value resumes none.
 type Scope struct {
 	All   bool
 	Roots []string
@@ -40,7 +40,7 @@ func (e *Env) Retry(s Scope) {
 type Resumption struct {
 	Scope
 
-	// Starts reports that the apply runs again. Its Roots are empty if the records name none.
+	// Starts reports that the apply runs again. Scope.Roots is empty if the records name no root.
 	Starts bool
 	// Waits has the roots that are resumed, but wait for something else too. Held are the failed or
 	// cancelled ones that are not resumed.
@@ -48,7 +48,7 @@ type Resumption struct {
 	Held  []string
 }
 
-// Resume decides what a request resumes of the apply of a range. Applying as a whole, it is all or nothing.
+// Resume decides which roots of a stopped apply a request resumes. If all roots apply together, it resumes all or none.
 func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 	left := e.unfinishedRoots(r, byRoot)
 	out := Resumption{Scope: Scope{All: true, Roots: left}, Starts: true, Waits: Stops{}}

@@ -46,7 +46,8 @@ func (r Range) IsReverted(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool { return revert.Reverts[root] == commit })
 }
 
-// adopts reports whether a root begins to use a file that a commit edited. No revert has compared that file.
+// adopts reports whether a root begins to use a file that a commit edited. A revert of the commit was not checked
+// against that file.
 func (r Range) adopts(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return indexOfIdle(m.Adopted[root], commit) >= 0 })
 }
@@ -68,8 +69,8 @@ func (r Range) Cancelled(m record.Merge, root string) bool {
 	return len(changed) > 0 && !slices.ContainsFunc(changed, func(name string) bool { return !r.Cancels(m.Commit, name) })
 }
 
-// Effective is Carried without the reverted merges and their reverts. A root that carries nothing else keeps them,
-// because they are then the only known cause of its changes.
+// Effective is Carried without the reverted merges and their reverts. It keeps them for a root that has no other
+// unapplied merge, because they are then the only known cause of its changes.
 func (r Range) Effective(roots ...string) []string {
 	carried := r.Carried(roots...)
 	if !r.hasReverts() {

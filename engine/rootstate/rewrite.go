@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Missing returns a commit that the environment has deployed, or tried to, and that a line lacks.
-// It returns "" unless the branch was rewritten or reset.
+// Missing returns a commit that the environment has deployed, or tried to, and that is missing from the branch's
+// history (line). It returns "" unless the branch was rewritten or reset.
 func (e Env) Missing(line []string) string {
 	commits := []string{e.Commits().Commit, e.Attempted()}
 	commits = append(commits, slices.Sorted(maps.Values(e.Commits().Ahead))...)

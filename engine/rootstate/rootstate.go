@@ -152,7 +152,7 @@ func (e Env) Attempted() string {
 	return e.Attempt.Commit
 }
 
-// Owns reports whether a token is that of the last attempt, and its apply has not handed the environment over.
+// Owns reports whether a token is that of the last attempt, and its apply has not yet let a newer apply start.
 func (e Env) Owns(token string) bool {
 	return e.Attempt != nil && e.Attempt.Token == token && !e.Continues(token)
 }

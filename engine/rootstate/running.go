@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Unended returns the steps of a root whose end nobody has recorded, apart from those of running applies and
-// of unlocked groups.
+// Unended returns the steps of a root whose end nobody has recorded. It omits those of running applies, and of groups
+// that an administrator has unlocked.
 func (a Apply) Unended(root string) (steps []record.Running) {
 	for _, step := range a.Holds.Running {
 		unlocked := func(g record.ReleasedGroup) bool { return g.Run == step.Token && slices.Contains(g.Members, root) }
@@ -19,7 +19,7 @@ func (a Apply) Unended(root string) (steps []record.Running) {
 	return steps
 }
 
-// lost returns the stop of a root that has an unended step, or the zero Stop.
+// lost returns why a root must wait for an earlier step whose end was never recorded, or the zero Stop.
 func (a Apply) lost(root string) (stop record.Stop) {
 	p := a.Plans[root]
 	for _, step := range a.Unended(root) {
@@ -31,17 +31,17 @@ func (a Apply) lost(root string) (stop record.Stop) {
 		case a.mayOverlap(step, p):
 			return record.Stop{Cause: record.Unreachable, By: step.Host, Started: step.Commit}
 		case a.ByHand && sameApply: // a user has run this apply again
-		case p.Once || (!sameCode && !step.Repeatable): // a plan of other code cannot show what the step has left
+		case p.Once || (!sameCode && !step.Repeatable): // a plan of other code cannot show the step's effect
 			stop = record.Stop{Cause: record.Interrupted, Started: step.Commit}
 		}
 	}
 	return stop
 }
 
-// mayOverlap reports whether a plan could apply while a step still runs. A lapsed lease does not end the
-// processes of another machine. On this one, the driver refuses to start beside a running step.
+// mayOverlap reports whether a plan could apply while a step still runs. An expired lease does not end the processes of
+// another machine. On this one, the driver refuses to start beside a running step.
 func (a Apply) mayOverlap(step record.Running, p Plan) bool {
-	locked := p.Runs && p.Locks && step.Locks // the apply takes the lock, and refuses a plan of an older state
+	locked := p.Runs && p.Locks && step.Locks // the state lock then keeps the two applies apart
 	return step.Machine != a.Machine && !step.Group && !locked
 }
 
@@ -71,8 +71,8 @@ type Tracked struct {
 	Unknown, Unsure []string
 }
 
-// Track updates Holds.Running so that it lists only the apply's steps that have not ended. An open step also replaces
-// earlier steps of its root on this machine, which must have ended if they did not stop it.
+// Track updates Holds.Running so that it lists only the apply's steps that have not ended. A step in t.Open also
+// replaces its root's earlier steps on this machine, which would have blocked it if they were still running.
 func (e *Env) Track(t Tracked) {
 	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
 		if s.Token != t.Token {
@@ -96,7 +96,7 @@ func (e *Env) recordRunning(a Apply, end End, own func(root string) bool) {
 	ran := end.Record != nil || end.Results != nil
 	e.Holds.Running = e.runningWithout(func(s record.Running) bool {
 		_, planned := a.Plans[s.Member]
-		included := s.Commit == a.Commit || s.Commit == a.Base || slices.Contains(a.Commits, s.Commit) // a newer apply may be running
+		included := s.Commit == a.Commit || s.Commit == a.Base || slices.Contains(a.Commits, s.Commit) // not a step of a newer apply
 		finished := own(s.Member) && left[s.Member].Cause == ""
 		removed := end.Record != nil && !slices.Contains(a.Roots, s.Member)
 		return ran && included && finished && (planned || removed)
@@ -147,7 +147,7 @@ func followRunning(steps []record.Running, roots []Identity) []record.Running {
 // LockedAt returns the commit whose approved code may have left a lock on a root's state, or "".
 func (e Env) LockedAt(root string) string {
 	for _, step := range slices.Backward(e.Holds.Running) {
-		if step.Member == root && (step.Started || step.Locks) { // a plan that awaits an output has neither, and may be unapproved
+		if step.Member == root && (step.Started || step.Locks) { // skip a step that still awaited an output: it may be unapproved
 			return step.Commit
 		}
 	}

@@ -12,7 +12,7 @@ type Span struct {
 
 	// Records are newest first, and as they are stored. Range.Merges has copies with the present names of roots.
 	Records []record.Merge
-	// Idle has, by root, the merges that it has deployed with an empty plan and not run.
+	// Idle has, by root, the merges that gave it an empty plan, so that their code has not run yet.
 	Idle map[string]record.Idle
 	// Unrecorded are the commits that a pull request's plan includes, and whose records are still to be written.
 	Unrecorded []record.Merge
@@ -65,7 +65,8 @@ func indexOfMerge(merges []record.Merge, commit string) int {
 	return slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })
 }
 
-// ReliedOn returns the merges whose revocation stops an apply of some roots: the unapplied ones, and the approved idle ones.
+// ReliedOn returns the merges whose revocation stops an apply of some roots: the unapplied ones, and the approved ones
+// whose code has not run because their plans were empty.
 func (s Span) ReliedOn(roots []string) []record.Merge {
 	effective := s.Effective(roots...)
 	merges := slices.DeleteFunc(slices.Clone(s.Merges), func(m record.Merge) bool { return !slices.Contains(effective, m.Commit) })

@@ -32,7 +32,7 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 	for _, use := range end.States {
 		s := roots[use.Root]
 		code := cmp.Or(use.RemovedAt, a.Commit)
-		if slices.Contains(end.Reserved, use.Root) { // it can start at any time
+		if slices.Contains(end.Reserved, use.Root) { // a reserved root can start at any time
 			use.Started = true
 			use.Done = false
 		}

@@ -135,7 +135,7 @@ func (e Env) checkAttempt(s Step) Check {
 	if err := e.Fence(s.Commit, s.Line, s.Token); err != nil {
 		return Checked(err.Error())
 	}
-	return Check{passed: s.Token != ""} // the fence lets a run pass that has yet to claim its attempt
+	return Check{passed: s.Token != ""} // Fence also accepts a run that has no attempt record yet
 }
 
 func (e Env) checkFreezes(s Step) Check {

@@ -28,9 +28,9 @@ type Event struct {
 	Component  string      `json:"component,omitempty"`
 	Phase      string      `json:"phase,omitempty"`
 	Step       string      `json:"step,omitempty"`
-	Member     string      `json:"member,omitempty"` // ours: which member the step applies
+	Member     string      `json:"member,omitempty"` // the member that the step applies
 	Status     EventStatus `json:"status,omitempty"`
-	BlockedBy  string      `json:"blockedBy,omitempty"` // ours: why a component did not run
+	BlockedBy  string      `json:"blockedBy,omitempty"` // the component that kept this one from running
 	Error      string      `json:"error,omitempty"`
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// grouped: net and app, which reads net, are one group; app follows docs of the wave
-// before, edge follows app, and web net.
+// grouped returns a state in which net and app, which reads net, are one group. app also depends on docs, in the wave
+// before. edge depends on app, and web on net.
 func grouped(t *testing.T) *State {
 	t.Helper()
 	c := Config{
@@ -74,7 +74,7 @@ func TestAMemberThatItsGroupDidNotReach(t *testing.T) {
 	want(t, s, ResultFailed, map[string]Status{"net": Failed, "app": Blocked, "edge": Blocked, "web": Blocked})
 }
 
-// I7: the plan of a group is applied whole or not at all.
+// The plan of a group is applied whole or not at all.
 func TestAGroupOfWhichOneIsHeldOrBlockedDoesNotStart(t *testing.T) {
 	t.Parallel()
 	s := grouped(t)
@@ -110,8 +110,8 @@ func TestAGroupThatNeverBeganStartsAgain(t *testing.T) {
 	next(t, s, "net", "app")
 }
 
-// Of a group of which one ended, only what still runs is taken back: what applied is not
-// started again from its old plan.
+// If one member of a group has ended, NotStarted resets only those still running. A member that has applied does not
+// start again from its old plan.
 func TestWhatEndedOfAGroupIsNotTakenBack(t *testing.T) {
 	t.Parallel()
 	s := grouped(t)

@@ -83,8 +83,7 @@ func TestSensitiveReadsAreNeverShown(t *testing.T) {
 	}
 }
 
-// A plan made again is compared with the one before it. What either of them knew for a
-// secret is shown by neither.
+// A value that is sensitive in either the old or the new plan is shown in neither.
 func TestMovedToANewerPlan(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// again is the state of a pass over some members of an apply.
+// again returns the state of a further pass, which plans and applies some members again.
 func again(t fataler, s *State, members []string) *State {
 	t.Helper()
 	c := Config{DependsOn: s.DependsOn}
@@ -85,9 +85,8 @@ func TestAMemberThatIsNotPlannedAgainBlocksWhatFollows(t *testing.T) {
 	}
 }
 
-// I6, I7, I10 and I15 over passes: a plan is applied once at most, a member of a
-// pass is one that was held and whose dependencies ended well, and an apply is
-// complete only when every member ended well in some pass.
+// Over several passes, a plan is applied at most once, and a later pass has only held members whose dependencies
+// succeeded. An apply is complete only when every member has succeeded in some pass.
 func TestPasses(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -89,7 +89,7 @@ func (p *Progress) ResultOf(e changeset.Entry) record.Result {
 
 // Arrival returns how the import or move of an object to an address ended.
 func (p *Progress) Arrival(address string) record.Result {
-	if p.Resources[address][changeset.Delete].Outcome == record.OutcomeApplied { // so the state no longer has it
+	if p.Resources[address][changeset.Delete].Outcome == record.OutcomeApplied { // it arrived, and was then destroyed
 		return record.Result{Outcome: record.OutcomeApplied}
 	}
 	return p.stateEdit(address, true)

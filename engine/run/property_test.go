@@ -49,8 +49,8 @@ func anyApply(t *rapid.T) *State {
 	return &s
 }
 
-// world is what really happened, apart from the state: children started and
-// ended, and what a supervisor knows of them.
+// world records what really happened, whatever the State says: which child processes started and ended, and what a
+// supervisor knows of them.
 type world struct {
 	starts map[string]int
 	ended  map[string]Outcome
@@ -62,8 +62,8 @@ func anyOutcome(t *rapid.T) Outcome {
 	}).Draw(t, "outcome")
 }
 
-// drive applies to the end with any order, outcomes, holds, halts and crashes.
-// The state is stored before a step starts and after it ends, as promised.
+// drive runs an apply to its end, with random order, outcomes, holds, halts and crashes. It stores the state before a
+// step starts and after it ends, as callers must.
 func drive(t *rapid.T, s *State, w *world, each func(*State)) *State {
 	for range 1000 {
 		each(s)
@@ -126,8 +126,7 @@ func must(t *rapid.T, err error) {
 	}
 }
 
-// I6, I15 and the order of dependencies, over random graphs, outcomes and
-// crashes.
+// Steps run at most once and after their dependencies, over random graphs, outcomes and crashes.
 func TestApplies(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -139,7 +138,7 @@ func TestApplies(t *testing.T) {
 				}
 				for _, b := range s.before(s.Members[name]) {
 					if b.Group != "" && b.Group == s.Members[name].Group {
-						continue // it makes what is read within the same apply
+						continue // a dependency in the same group applies together with it
 					}
 					if end, seen := w.ended[b.Member]; !seen || end.Error != "" || end.Moved || end.Unknown {
 						t.Fatalf("%s may start, and %s did not end well", name, b.Member)
@@ -195,7 +194,7 @@ func checkEnd(t *rapid.T, s *State, w *world) {
 	}
 }
 
-// Events are the same after a restart, balanced, and end with the run.
+// Events are the same after a restart, each start has an end, and the last event ends the run.
 func TestEventsAreBalanced(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -209,7 +208,7 @@ func TestEventsAreBalanced(t *testing.T) {
 		for _, e := range events {
 			count[e.Type]++
 		}
-		open := 0 // components a halt left pending have no end
+		open := 0 // components that a halt left pending have no end event
 		for _, m := range s.Members {
 			if m.Status == Pending {
 				open++

@@ -43,10 +43,10 @@ type State struct {
 	Env     string        `json:"env"`
 	Project string        `json:"member,omitempty"`
 	Digest  digest.Digest `json:"digest"` // of the document whose plans are applied
-	Via     string        `json:"via"`    // merges, gate or nothing: under what it was allowed
+	Via     string        `json:"via"`    // what allowed the apply: merges, gate or nothing
 
 	Waves     [][]string          `json:"waves"`     // component names, dependency order
-	DependsOn map[string][]string `json:"dependsOn"` // component to the components of this run it reads or follows
+	DependsOn map[string][]string `json:"dependsOn"` // by component, its dependencies in this run
 	Order     []string            `json:"order"`     // members: by wave, then component, then step
 	// Members by change-set member.
 	Members map[string]*MemberState `json:"members"`
@@ -64,7 +64,7 @@ type MemberState struct {
 	Member    string `json:"member"`
 	Component string `json:"component"`
 	Phase     string `json:"phase"`
-	Step      string `json:"step"` // capability, "terraform-apply"
+	Step      string `json:"step"` // the step kind, such as "terraform-apply"
 	Wave      int    `json:"wave"` // 1-based
 	// Order is the order setting of the member's [Unit].
 	Order int `json:"order,omitempty"`
@@ -221,9 +221,9 @@ func (s *State) firstOpen() *MemberState {
 	return nil
 }
 
-// Next are the members that may start now, in order: those of the current wave
-// whose dependencies all ended well. A wave is current once every member of the
-// waves before it is final. In an Independent state, only a member's own upstream has to be.
+// Next are the members that may start now, in order: those of the current wave whose dependencies all ended well. A
+// wave is current once every member of the waves before it is final. In an Independent state, only the member's own
+// upstreams must be final.
 func (s *State) Next() []string {
 	first := s.firstOpen()
 	if s.Halted != "" || first == nil {

@@ -228,7 +228,7 @@ func TestAnOutcomeThatIsUnknownBlocks(t *testing.T) {
 	want(t, s, ResultFailed, map[string]Status{"a": Unknown, "b": Blocked})
 }
 
-// soundness: an approval taken back or a lease lost between two steps.
+// An apply halts if its approval is revoked or its lease is lost between two steps.
 func TestAHaltedApplyStartsNothingMoreAndLetsStepsEnd(t *testing.T) {
 	t.Parallel()
 	s := diamond(t)

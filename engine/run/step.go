@@ -158,7 +158,7 @@ func (s *State) spreadTo(m *MemberState) (moved bool) {
 		return false
 	}
 	m.Status, m.BlockedBy = Held, root(cause)
-	if cause.Ended > 0 { // else nothing happened yet
+	if cause.Ended > 0 { // a member held before the pass began has no end
 		m.end(s)
 	}
 	return true

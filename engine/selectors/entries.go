@@ -53,7 +53,7 @@ func Items(entries []Entry, kind string) (items []Item) {
 	return items
 }
 
-// entriesIn reads a struct. list is its key if it is an element of one.
+// entriesIn returns the entries of a struct. If the struct is an element of a list, list is that list's key.
 func entriesIn(v reflect.Value, prefix, list string) (entries []Entry) {
 	own := Entry{List: list, Items: map[string][]Item{}, First: map[string]bool{}}
 	for field, value := range v.Fields() {

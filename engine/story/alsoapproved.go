@@ -30,7 +30,7 @@ func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
 	return byGate
 }
 
-// unapprovedIn returns the other merges that some roots carry without a valid approval.
+// unapprovedIn returns the other merges that some roots have yet to apply, and that have no valid approval.
 func (t teller) unapprovedIn(roots []string) (merges []record.Merge) {
 	effective := t.run.Effective(roots...)
 	for _, m := range t.run.Merges {

@@ -107,7 +107,8 @@ func (p Past) PresentNames() []string {
 }
 
 // DoneDespite returns the merge's changes that were applied, or may have been, although a later commit has undone the
-// merge. Of that commit's run it counts only changes made for this merge alone, because no other note lists those.
+// merge. From that commit's own run, it counts only the changes that came from this merge alone, because no other pull
+// request's note lists those.
 func (p Past) DoneDespite(commit string) []Settled {
 	p.Runs = slices.Clone(p.Runs)
 	for i, run := range p.Runs {
@@ -185,7 +186,7 @@ func (p Past) addRun(all map[Part]Settled, commit string, root record.RootChange
 		part := report.PartOf(e)
 		result := root.ResultOf(c)
 		if result.MayHaveApplied() && !pending(part) && !p.editedSince(commit, root.Root) {
-			result = record.Result{Outcome: record.OutcomeApplied} // a later plan of the same code no longer has it
+			result = record.Result{Outcome: record.OutcomeApplied} // a later plan of the same code lacks the change
 		}
 		if result.Outcome == record.OutcomeApplied && p.isAsApproved(root, c) && p.Approved[part].Action == e.Action {
 			e.Attributes = p.Approved[part].Attributes
@@ -211,7 +212,7 @@ func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, chan
 	effect := result.Effect(e.Action)
 	failedCreate := result.Outcome == record.OutcomeFailed && e.Action == changeset.Create
 	switch {
-	case s.Fate == Applied && s.Action != changeset.NoOp: // a later run has it for another merge
+	case s.Fate == Applied && s.Action != changeset.NoOp: // already applied; this attempt is for another merge
 		return s, false
 	case result.Outcome == record.OutcomeNotStarted:
 		return s, false
@@ -235,7 +236,7 @@ func (p Past) approvers() (who []string) {
 				case !p.isOwn(c):
 				case ofPull && p.Merge.Approved != nil && p.stillApproved(c):
 					who = lists.Union(who, p.Merge.Approval.ApprovedBy)
-				case ofPull && len(lists.Without(c.Approvers, p.Merge.Authors)) > 0: // its authors approved the other one
+				case ofPull && len(lists.Without(c.Approvers, p.Merge.Authors)) > 0: // they approved only the later one
 					who = lists.Union(who, lists.Without(c.Approvers, p.Merge.Authors))
 				default:
 					who = lists.Union(who, c.Approvers)
@@ -251,7 +252,7 @@ func (p Past) stillApproved(c record.ResourceChange) bool {
 	return len(c.Approvers) == 0 || len(lists.Among(c.Approvers, p.Merge.Approval.ApprovedBy)) > 0
 }
 
-// Result returns the story of a merge that an apply at a commit has finished, from the ledger alone.
+// Result returns what has become of a merge that an apply at a commit has finished, from the ledger alone.
 func (p Past) Result(commit string) Story {
 	r := report.Report{Stage: report.Apply, Env: p.Merge.Env, Project: p.Merge.Project, Head: commit, ChangeSet: &changeset.Document{}}
 	return p.finish(r, false, nothingPending)

@@ -32,7 +32,7 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	earlier.Evidence = now.withInheritedEvidence(earlier.Evidence)
 	doc := *now.Doc
 	doc.Members = slices.DeleteFunc(slices.Clone(doc.Members), func(m changeset.Member) bool {
-		hole := slices.ContainsFunc(m.Holes, func(h changeset.Hole) bool { return h.Type == changeset.InputHole }) // which no approval covers
+		hole := slices.ContainsFunc(m.Holes, func(h changeset.Hole) bool { return h.Type == changeset.InputHole }) // waits for an output
 		return hole || now.isApproved(Part{Root: m.Member})
 	})
 	doc.Entries = slices.DeleteFunc(slices.Clone(doc.Entries), func(e changeset.Entry) bool { return now.isApproved(report.PartOf(e)) })
@@ -40,8 +40,8 @@ func (now Reviewed) IsCoveredBy(earlier cover.Side) bool {
 	return len(cover.ByApproved(earlier, now.Side, now.Nothing).Uncovered()) == 0
 }
 
-// withSharesApplied returns an earlier plan with the current old values of the resources that other merges have changed
-// too. The new values, which a reviewer approves, stay as they were shown.
+// withSharesApplied returns an earlier plan in which the resources that other merges also changed have their current
+// old values. The new values, which a reviewer approves, stay as they were shown.
 func (now Reviewed) withSharesApplied(earlier changeset.Document) *changeset.Document {
 	present := map[Part][]changeset.Attribute{}
 	for _, e := range now.Doc.Entries {

@@ -37,7 +37,7 @@ type Run struct {
 	Stops map[string]record.Stop
 	// ByRoot reports that roots advance separately. Otherwise any stopped root stops all.
 	ByRoot, Running bool
-	// Reserved has the roots that a running apply by root may still change.
+	// Reserved has the roots that a running apply may still change, if roots apply separately.
 	Reserved []string
 	// Earlier are the runs at the other commits of the range.
 	Earlier []record.Changes
@@ -50,21 +50,21 @@ func (r Run) HasPassed(m record.Merge) bool {
 
 // Story is a run as it concerns one merged pull request.
 type Story struct {
-	// Finished reports that each own change is applied or superseded. Report then has nothing else.
+	// Finished reports that each of the pull request's changes is applied or superseded. Report then has nothing else.
 	Finished bool
 	// Applying reports that the run is in progress, and may reach a root of the pull request.
 	Applying bool
-	// Report has the status of the own roots, and only the gates that they wait at.
+	// Report has the status of the pull request's roots, and only the gates that they wait at.
 	Report report.Report
 	Others lineage.Others
-	// Settled are the own changes that Report lacks.
+	// Settled are the pull request's changes that are no longer planned, and so are not in Report.
 	Settled []Settled
-	// Left are the own roots that have not finished.
+	// Left are the pull request's roots that have not finished.
 	Left []string
 	// Gated are the roots for whose gates the note shows an approve line.
 	Gated    []string
 	Blockers []Blocker
-	// OnlyBlocked reports that no own root has a reason of its own to wait.
+	// OnlyBlocked reports that the pull request's roots wait only for the roots of other merges.
 	OnlyBlocked bool
 	// AlsoApproved has, for each gate, the other merges that lack an approval and would get one there.
 	AlsoApproved map[string][]record.Merge
@@ -77,7 +77,7 @@ type Blocker struct {
 	Stop   record.Stop
 }
 
-// A teller has the working state of Tell.
+// teller has the working state of Tell.
 type teller struct {
 	Past
 
@@ -88,7 +88,7 @@ type teller struct {
 	planned map[string][]changeset.Entry
 }
 
-// Tell returns the story of a merge in a run.
+// Tell returns what has become of a merged pull request's changes in a run.
 func Tell(past Past, run Run) Story {
 	t := teller{Past: past, run: run, others: lineage.Others{}, planned: map[string][]changeset.Entry{}}
 	if i := slices.IndexFunc(run.Merges, func(m record.Merge) bool { return m.Commit == past.Merge.Commit }); i >= 0 {
@@ -181,7 +181,7 @@ func (t teller) ownsWithoutChange(m report.Member, from []record.Merge) bool {
 	near := lineage.Closest(t.run.Range, root)
 	emptyOrEdited := len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)
 	switch {
-	case lineage.Includes(lineage.Causes(t.run.Range, root), t.Merge): // a later merge may list its change
+	case lineage.Includes(lineage.Causes(t.run.Range, root), t.Merge): // it changes an output that the root reads
 		return true
 	case t.mayHaveUnlisted(root), lineage.Includes(near, t.Merge) && emptyOrEdited:
 		return true
@@ -422,8 +422,8 @@ func (t teller) blockers(left []report.Member) (all []Blocker) {
 	return all
 }
 
-// roundsOf returns the rounds that include one of the roots. It leaves out the joint gate of all waiting roots if that
-// covers other roots too, and each root has a gate of its own.
+// roundsOf returns the rounds and gates that include one of the roots. It omits the joint gate of all waiting roots if
+// it also includes other roots, and separate gates for single roots exist.
 func roundsOf(rounds []report.Round, roots []string) []report.Round {
 	isAmong := func(m report.RoundMember) bool { return slices.Contains(roots, m.Member) }
 	separate := slices.ContainsFunc(rounds, func(r report.Round) bool { return r.Roots && r.Component != "" })
@@ -442,7 +442,8 @@ func Stopped(m record.Merge, stops map[string]record.Stop) (own map[string]recor
 		concern := rootstate.Concerns(m, root, stop.Upstream)
 		unlisted := m.Own[root] == nil
 		unconcerned := concern == rootstate.Unconcerned && unlisted
-		// Without a plan, only a freeze is known not to be caused by this merge's change to an upstream root.
+		// No plan is available here, so a stop of a dependent root may come from this merge's change to its upstream.
+		// Only a freeze is known to have another cause.
 		frozenDependent := concern == rootstate.Indirect && stop.Cause == record.Frozen
 		inherited := frozenDependent && m.Own != nil && unlisted
 		if unconcerned || inherited {

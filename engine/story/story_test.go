@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
-// runOf is an apply by root of a plan. Roots without a stop have applied.
+// runOf returns an apply of a plan in which roots advance separately. Those that are not in stops have applied.
 func runOf(t *testing.T, r rootstate.Range, plan string, stops map[string]record.Stop) Run {
 	t.Helper()
 	rep, err := report.New(report.Apply, lineagetest.Document(plan), nil)

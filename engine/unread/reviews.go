@@ -39,8 +39,10 @@ func (i Item) Listed(reviews []Review) bool {
 }
 
 // Withdrawn reports whether the forge now shows the withdrawal that the item announces. approvals are the reviewer's on
-// the ledger. If the item has no ID, a listed review is the withdrawn one only if it gave an approval before the
-// webhook came: users withdraw and approve again, and the webhook may come after both.
+// the ledger.
+//
+// A user may withdraw and approve again before the webhook arrives. So if the item has no ID, a listed review is the
+// withdrawn one only if it gave an approval before the webhook came.
 func (i Item) Withdrawn(reviews []Review, approvals []gate.Record) bool {
 	return !slices.ContainsFunc(reviews, func(r Review) bool {
 		return i.mayBe(r) && (i.Ref.ID != 0 || slices.ContainsFunc(approvals, func(a gate.Record) bool { return restsOn(a, r, i.Received) }))

@@ -69,8 +69,8 @@ func (i Item) Cancels() bool {
 	return slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Cancel })
 }
 
-// Objects reports whether the item may end an approval of the pull request that it is on. The scope of its stops does
-// not tell, because a revocation whose webhook was processed after the merge covers the whole branch.
+// Objects reports whether the item may revoke or dismiss an approval of the pull request that it is on. It ignores the
+// scope of the item's Stops, because that is the whole branch if the webhook was processed after the merge.
 func (i Item) Objects() bool {
 	return i.Ref.Number != 0 && slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Revoke || s.Verb == Dismiss })
 }
@@ -130,9 +130,9 @@ func (l List) Released(item Item, end func(Stop) bool) List {
 	return out
 }
 
-// Hold returns the unread items that could stop an apply, which must not start while there is one. wait reports that one
-// may soon be read, so that the job should wait. It always should for a cancel, because only an existing job can be
-// cancelled.
+// Hold returns the unread items that could stop an apply, which must not start while there is one. wait reports that
+// one may soon be read, so that the job should wait. wait is always true for a cancel, because only an existing job can
+// be cancelled.
 func (l List) Hold(a Apply, now time.Time) (held List, wait bool) {
 	held = l.Where(func(i Item) bool { return i.Holds(a) })
 	return held, slices.ContainsFunc(held, func(i Item) bool { return !i.Overdue(now) || i.Cancels() })

@@ -155,7 +155,7 @@ type baseline struct {
 
 func baselineOf(d *draft) baseline {
 	b := baseline{d, make(map[*change]int, len(d.counted)), make(map[place]*change, len(d.counted))}
-	for _, c := range slices.Backward(d.counted) { // the first at each place wins
+	for _, c := range slices.Backward(d.counted) { // so the first change at an address wins
 		b.counts[c.change], b.at[c.place] = c.count, c.change
 	}
 	return b

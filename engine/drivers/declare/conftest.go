@@ -177,7 +177,7 @@ func resolveConftest(c *project.Check, flags, settings conftestSettings, declare
 	if merged.last("update") != "" {
 		return fmt.Errorf("%s downloads policies that nobody has approved; remove it, and commit them or add them as a submodule", from("update"))
 	}
-	// A path that another policy declares keeps that policy's owners and selectors.
+	// Skip a path that another policy declares, so that only that policy's owners and selectors apply to it.
 	unclaimed := slices.DeleteFunc(slices.Clone(settings["policy"]), func(p string) bool { return overlapsAny(p, declared) })
 	merged["policy"] = slices.Concat(flags["policy"], unclaimed)
 	for _, name := range []string{"policy", "data", "capabilities", "proto-file-dirs"} {
@@ -196,7 +196,7 @@ func resolveConftest(c *project.Check, flags, settings conftestSettings, declare
 	}
 	c.Conftest.FailOnWarn, c.Conftest.HasRegoVersion = merged.on("fail-on-warn"), merged.last("rego-version") != ""
 	c.Conftest.Args = append(withFlag("policy", unclaimed), dataArgs(c, flags, merged)...)
-	for _, name := range []string{"quiet", "suppress-exceptions"} { // without them, a pass is a result
+	for _, name := range []string{"quiet", "suppress-exceptions"} { // these would hide the results that pass
 		if merged.on(name) {
 			c.Conftest.Args = append(c.Conftest.Args, "--"+name+"=false")
 		}
@@ -217,7 +217,7 @@ func dataArgs(c *project.Check, flags, merged conftestSettings) []string {
 			data, loaded = append(data, p), append(loaded, p)
 		}
 	}
-	if len(data) > 0 && flags["data"] == nil { // the flag replaces the setting
+	if len(data) > 0 && flags["data"] == nil { // --data replaces the setting, so repeat its paths
 		data = slices.Concat(merged["data"], data)
 	}
 	return withFlag("data", data)

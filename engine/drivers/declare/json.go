@@ -46,7 +46,7 @@ func (p *scanner) fault(next, format string, args ...any) error {
 	return unparseable(p.file, p.line, next, format, args...)
 }
 
-// unexpected describes what stands where something else was wanted.
+// unexpected returns an error that names what was found instead of wanted.
 func (p *scanner) unexpected(wanted string) error {
 	if p.pos >= len(p.text) {
 		return p.fault("", "the file ends where %s was expected", wanted)
@@ -198,7 +198,7 @@ func (p *scanner) array(depth int) (*project.Node, error) {
 	return n, err
 }
 
-// items reads what stands between an opening bracket and the closing one.
+// items reads the items between an opening bracket and the closing one.
 func (p *scanner) items(closing byte, item func() error) error {
 	open := p.line
 	p.pos++

@@ -218,7 +218,7 @@ func (l *loader) workspace(d *project.Declaration) (*project.Workspace, error) {
 	globs := project.Globs(d)
 	for _, m := range projects {
 		if !l.isDir(m.Dir) {
-			continue // said above
+			continue // already reported
 		}
 		p, err := l.project(w, m, globs)
 		if err != nil {
@@ -273,7 +273,7 @@ func (l *loader) project(w *project.Workspace, m project.WorkspaceProject, globs
 	}
 	p := project.NewProject(m.Name, m.Dir, config, components)
 	if len(l.problems) > before {
-		return p, nil // the graph of what could be read would only add noise
+		return p, nil // checking an incomplete graph would only add noise
 	}
 	if err := p.Validate(); err != nil {
 		return p, l.note(err, project.CodeProjectInvalid)
@@ -378,7 +378,7 @@ func (l *loader) checkRootDirs(p project.Project) {
 				continue
 			}
 			if _, err := l.root.Lstat(path.Join(p.Dir, root.Dir)); root.Hooks.Any() && errors.Is(err, fs.ErrNotExist) {
-				continue // they generate it
+				continue // the hooks generate the directory
 			}
 			problem := project.Problem{Code: project.CodeProjectInvalid, File: root.File, Line: root.Line,
 				Field: "root " + root.Name, Message: fmt.Sprintf("%q is not a directory of the checkout", root.Dir), Next: "correct its dir, or delete its entry to remove the root"}

@@ -208,8 +208,7 @@ func FuzzParse(f *testing.F) {
 			if name == "a.json" {
 				agreesWithJSON(t, data, n)
 			}
-			// Whatever is accepted, reading it as a file of ours ends in an
-			// answer.
+			// No accepted input may make a parser panic.
 			_, _ = project.ParseDeclaration(n)
 			_, _ = project.ParseChecks(n)
 			_, _ = project.ParseComponent(n)
@@ -230,7 +229,7 @@ func agreesWithJSON(t *testing.T, data []byte, n *project.Node) {
 	}
 	want, err := digest.Decode(data)
 	if err != nil {
-		return // stricter bounds of the exact decoder
+		return // digest.Decode has stricter limits
 	}
 	got, err := n.ToValue()
 	if err != nil || !digest.Equal(got, want) {

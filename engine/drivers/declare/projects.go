@@ -50,10 +50,10 @@ type walk struct {
 	d      *project.Declaration
 	list   Lister
 	globs  []string
-	most   int // it stops above
+	most   int // the walk stops above this many files
 	files  []string
 	missed []string // component files that the globs miss only by their extension
-	others []string // projects of their own
+	others []string // directories that are projects of their own
 }
 
 func (w *walk) dir(dir string, entries []Entry) error {

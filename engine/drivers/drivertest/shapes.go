@@ -81,8 +81,8 @@ func (s Shapes) Problems(ctx context.Context) ([]string, error) {
 	return problems, nil
 }
 
-// bound returns the problems that make a shape unfit for approval: it shows a stand-in, differs from again, which had
-// other stand-ins, or has no digest.
+// bound returns the problems that make a preview unfit for approval: it shows a stand-in, has no digest, or differs
+// from again, which is the same preview with other stand-ins.
 func bound(shape, again cover.PlanShape, standIn string) []string {
 	var problems []string
 	text, err := json.Marshal(shape)
@@ -115,7 +115,7 @@ func unknowns(entries []changeset.Entry) int {
 	return n
 }
 
-// others are plans that differ from the real one in one thing.
+// others returns plans that each differ from the real one in one respect.
 func others(plan changeset.Part) map[string]changeset.Part {
 	altered := func(change func(p *changeset.Part)) changeset.Part {
 		p := plan

@@ -19,7 +19,7 @@ func vars(pairs ...string) map[string]digest.Value {
 	return m
 }
 
-// shapes are those of Notes, made by a previewer that may do it wrong.
+// shapes returns the preview checks for Notes, with a previewer that may be faulty.
 func shapes(n Notes, p Previewer) Shapes {
 	return Shapes{
 		Planner: n, Previewer: p,
@@ -42,7 +42,7 @@ func TestNotesKeepToTheirShapes(t *testing.T) {
 	}
 }
 
-// asked previews as it is told to.
+// asked adapts a function to the Previewer interface.
 type asked func(ctx context.Context, t engine.Target, unresolved []UnresolvedInput) (cover.PlanShape, error)
 
 func (a asked) Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, _ engine.Sink) (cover.PlanShape, error) {

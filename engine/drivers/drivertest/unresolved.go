@@ -6,6 +6,6 @@ type UnresolvedInput struct {
 	// decimal indexes in it.
 	Path  []string `json:"path"`
 	Reads string   `json:"reads"` // "<component>.<output>"
-	// StandIn is a text that occurs nowhere else. Planned values that contain it are unknown in the preview's shape.
+	// StandIn is a text that occurs nowhere else. Planned values that contain it are unknown in the preview.
 	StandIn string `json:"standIn"`
 }

@@ -25,8 +25,7 @@ func plant(t *testing.T, dir string, files ...string) {
 	}
 }
 
-// snapshot is every file below dir: its mode, its links, and what it holds or
-// leads to.
+// snapshot describes every file below dir: its mode, and its content or link target.
 func snapshot(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -60,8 +59,8 @@ func snapshot(t *testing.T, dir string) map[string]string {
 	return all
 }
 
-// vandal tries what code of one member could do to the files of the commit and of
-// the other members, each in a way of its own; it runs in roots/x.
+// vandal is a script that runs in roots/x, and tries several ways to change the shared checkout and the files of other
+// roots.
 const vandal = `
 tree=$1 other=$2
 for at in "$tree" "$other" "$tree"/roots/y; do
@@ -79,7 +78,7 @@ chmod 0700 main; mkdir sub && echo own >sub/own; cat ../../lib/m sub/own
 exit 0
 `
 
-// What several members are shown as one, none of them changes.
+// No root can change the checkout that several roots share.
 func TestCodeSeesTheBaseAndChangesItsOwnDirectoryAlone(t *testing.T) {
 	t.Parallel()
 	base, tree, other := workDir(t), workDir(t), workDir(t)
@@ -113,8 +112,7 @@ func TestCodeSeesTheBaseAndChangesItsOwnDirectoryAlone(t *testing.T) {
 	}
 }
 
-// Over a copy that is open to it the same code changes all it aims at, so the test
-// above proves something.
+// With write access, the same script changes all its targets. So the test above does test the sandbox.
 func TestTheSameCodeWouldChangeACopyThatIsOpenToIt(t *testing.T) {
 	t.Parallel()
 	tree, other := workDir(t), workDir(t)

@@ -66,7 +66,7 @@ func (f *CredentialFiles) add(path string) (string, error) {
 		}
 		return f.copy(path, text, renewed)
 	}
-	f.originals = append(f.originals, path) // code may name it without the variable
+	f.originals = append(f.originals, path) // code may open it by its original path
 	if !renewed || inSystem(path) {
 		return "", nil
 	}

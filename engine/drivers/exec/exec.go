@@ -247,7 +247,7 @@ func (p *process) await(ctx context.Context, over <-chan error) error {
 	var why error
 	select {
 	case <-p.done:
-		select { // a child that wrote too much may be gone already
+		select { // the child may have exceeded its output limit before it exited
 		case err := <-over:
 			return err
 		default:

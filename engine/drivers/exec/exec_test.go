@@ -167,7 +167,7 @@ func TestLinesArriveWholeScrubbedAndNeverTogether(t *testing.T) {
 	var lines []string
 	cmd := shell(`printf 'a s3cr3t b\r\nhalf'; echo err s3cr3t >&2; printf ' line\nlast s3c'; printf 'r3t'`)
 	cmd.Scrub = []string{"s3cr3t"}
-	cmd.OnLine = func(stream, line string) { lines = append(lines, stream+": "+line) } // -race proves the rest
+	cmd.OnLine = func(stream, line string) { lines = append(lines, stream+": "+line) } // -race finds overlapping calls
 	res, err := Run(context.Background(), cmd)
 	if err != nil {
 		t.Fatal(err)

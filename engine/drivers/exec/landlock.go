@@ -64,7 +64,7 @@ func pathFlags(view View) ([]string, error) {
 	}
 	for _, path := range sharedReadOnly {
 		flags = append(flags, "-read="+path)
-		targets = append(targets, path, resolved(path)) // so that a plan reports what its apply would
+		targets = append(targets, path, resolved(path)) // so that a plan fails where its apply would
 	}
 	for _, path := range view.ReadOnly {
 		target := resolved(path)

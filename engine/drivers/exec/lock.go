@@ -81,11 +81,10 @@ func LockFile(ctx context.Context, path string) (*FileLock, error) {
 	}
 }
 
-// lettingGo is how long a supervisor may hold its locks on after it has
-// written how its command ended.
+// lettingGo is how long a supervisor may still hold its locks after it has written how its command ended.
 const lettingGo = time.Second
 
-// lockSoon locks a file that its last holder may be just letting go of.
+// lockSoon locks a file, and waits briefly in case its last holder is about to release it.
 func lockSoon(ctx context.Context, path string) (*os.File, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, lettingGo, ErrRunning)
 	defer cancel()

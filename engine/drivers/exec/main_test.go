@@ -22,8 +22,8 @@ func TestMain(m *testing.M) {
 		fmt.Print(try(os.Args[2], os.Args[3]))
 		syscall.Exit(0)
 	}
-	// A shell has what it starts in the background ignore interrupts, and all that is
-	// started from there, unless they are handled on the way.
+	// A shell starts background jobs with SIGINT ignored, and child processes inherit that. Installing a handler
+	// restores the default for our children.
 	if signal.Ignored(os.Interrupt) {
 		signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	}

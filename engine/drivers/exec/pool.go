@@ -223,7 +223,7 @@ func (l *line) next(size int) (next *account) {
 		}
 	}
 	for _, a := range l.accounts {
-		free := urgent+ordinary < size || ordinary == 0 // urgent work never takes the last slot of the rest
+		free := urgent+ordinary < size || ordinary == 0 // ordinary work always gets at least one slot
 		if a.share.urgent {
 			free = urgent < size || a.running == 0
 		}

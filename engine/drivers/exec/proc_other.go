@@ -13,7 +13,7 @@ func landlockVersion() (int, error) { return 0, errors.ErrUnsupported }
 
 func standBack(int) {}
 
-// childrenOf is only asked about launchers of walls, which are Linux programs.
+// childrenOf is needed only for sandbox launchers, which exist only on Linux.
 func childrenOf(int) []int { return nil }
 
 func selfExecutable() (string, error) { return os.Executable() }

@@ -60,11 +60,11 @@ func TestScrubGivesTheSameWhereverChunksAreCut(t *testing.T) {
 	})
 }
 
-// maskedByHand marks every byte of every occurrence; runs of occurrences that
-// overlap are one mask.
+// maskedByHand is a naive reference: it masks every byte of every occurrence, with one mask for occurrences that
+// overlap.
 func maskedByHand(text string, secrets []string) string {
 	var out strings.Builder
-	end := 0 // of the run under way
+	end := 0 // of the current run of overlapping occurrences
 	for i := range len(text) {
 		longest := 0
 		for _, s := range secrets {

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// trustingSockets belong to services that run commands or give out data on the strength of a client's user id.
+// trustingSockets returns the sockets of services that run commands or give out data based only on a client's user ID.
 func trustingSockets() []string {
 	own := fmt.Sprint("/run/user/", os.Geteuid())
 	return []string{
@@ -16,7 +16,8 @@ func trustingSockets() []string {
 	}
 }
 
-// checkSockets names a socket that would lead out of Landlock, which covers sockets from version 9.
+// checkSockets returns an error if a sandboxed command could escape through one of the sockets. Landlock restricts
+// sockets only from version 9.
 func checkSockets(version int, sockets []string) error {
 	for _, path := range sockets {
 		if version < 9 && unix.Access(path, unix.W_OK) == nil {

@@ -24,8 +24,8 @@ const (
 	stderrFile    = "stderr"
 )
 
-// ErrRunning refuses a start while the directory's or the Hold file's earlier
-// command still runs, an orphan of a dead supervisor counted.
+// ErrRunning means that an earlier command with the same directory or Cmd.Hold file still runs, even if its supervisor
+// has died.
 var ErrRunning = errors.New("an earlier command is still running")
 
 // ErrStarted refuses a second start in a directory whose command was started
@@ -76,7 +76,7 @@ func StartSupervised(ctx context.Context, dir string, c Cmd) (*Supervised, error
 	locks, err := takeLocks(ctx, dir, c.Hold)
 	defer func() {
 		for _, f := range locks {
-			_ = f.Close() // the supervisor's copies hold the locks on
+			_ = f.Close() // the supervisor's copies keep the locks held
 		}
 	}()
 	if err != nil {

@@ -71,7 +71,7 @@ func supervise(spec io.Reader) error {
 	s.Cmd.renewal = s.Renewal
 	p, err := start(s.Cmd, stdout, stderr, childLocks...)
 	for _, f := range childLocks {
-		_ = f.Close() // the child's copies hold the locks on
+		_ = f.Close() // the child's copies keep the locks held
 	}
 	if err != nil {
 		rec.Error = err.Error()

@@ -15,16 +15,14 @@ import (
 type Wall interface {
 	// Name is "bwrap", "landlock", "user" or "none".
 	Name() string
-	// Wrap returns the command behind the wall with the view's paths open to
-	// it. Paths are absolute and exist.
+	// Wrap returns the command in the sandbox, with access to the view's paths. Paths must be absolute and exist.
 	Wrap(cmd Cmd, view View) (Cmd, error)
-	// Mounts tells whether the wall can show a directory in another's place, which
-	// View.Base asks for. One that can't refuses such a view.
+	// Mounts reports whether the sandbox can mount a directory in another's place, which View.Base needs. One that
+	// cannot refuses such a view.
 	Mounts() bool
 }
 
-// View is what a walled command may touch besides the system's read-only
-// directories.
+// View is what a sandboxed command may access besides the system's read-only directories.
 type View struct {
 	ReadOnly, ReadWrite []string
 	// Base is a read-only directory that is mounted before the other paths; the zero value is none. Another path inside
@@ -35,13 +33,12 @@ type View struct {
 	Moved Mount
 	// Tmp is a directory to show as /tmp in place of an empty one. It needs mounts too.
 	Tmp string
-	// Shared are writable too but belong to no single run, such as a state
-	// directory: a wall leaves their ownership alone.
+	// Shared are writable too but belong to no single run, such as a state directory: the sandbox does not change their
+	// owner.
 	Shared []string
 	// SharedReadOnly makes the Shared paths read-only.
 	SharedReadOnly bool
-	// Detached commands may outlive the server; others end with it where the
-	// wall can do that.
+	// Detached lets the command outlive the server. Otherwise it ends with the server, if the sandbox supports that.
 	Detached bool
 	Limits   Limits
 	// NoNetwork leaves the command at most its own loopback. Without a sandbox it has no effect.
@@ -138,8 +135,7 @@ func DetectWall(ctx context.Context, want string) (Wall, error) {
 	return nil, fmt.Errorf("isolation %q is unknown; use auto, bwrap, landlock, user or none", want)
 }
 
-// probe runs a command behind the wall that proves both that it runs and that
-// a directory not in its view is closed.
+// probe checks that the sandbox can run a command, and that the command cannot read a directory outside its view.
 func probe(ctx context.Context, w Wall) error {
 	open, closed, cleanup, err := probeDirs()
 	if err != nil {

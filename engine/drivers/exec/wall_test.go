@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// testWalls are the walls that isolate, working here.
+// testWalls returns the isolating sandboxes that work on this machine.
 func testWalls(t *testing.T) []Wall {
 	t.Helper()
 	if os.Getenv(unprivileged) != "" {
@@ -56,10 +56,10 @@ func workDir(t *testing.T) string {
 
 const loot = "never-to-be-read"
 
-// estate is what a server has lying about while it plans.
+// estate has the secrets of a server that a plan's code might try to read.
 type estate struct {
 	work, state, token, worktree string
-	server                       *osexec.Cmd // holds the loot in its environment
+	server                       *osexec.Cmd // has a secret in its environment
 }
 
 func newEstate(t *testing.T) estate {
@@ -132,8 +132,7 @@ func TestHostileCodeFindsNothingOfTheServer(t *testing.T) {
 	}
 }
 
-// Without a wall the same script does find things, so the test above proves
-// something.
+// Without a sandbox the same script finds the secrets. So the test above does test the sandbox.
 func TestTheHostileCodeWouldFindThingsWithoutAWall(t *testing.T) {
 	t.Parallel()
 	e := newEstate(t)
@@ -144,9 +143,8 @@ func TestTheHostileCodeWouldFindThingsWithoutAWall(t *testing.T) {
 	}
 }
 
-// The files that say what the kernel runs, and how, ask for root's id alone, which
-// code behind a server that is root has. It only opens them: a write would change the
-// machine of whoever runs the test.
+// The kernel's settings in /proc need only root's user ID, which sandboxed code has if the server is root. The test
+// only opens the files, because a write would change the machine that runs it.
 func TestCodeSetsNothingOfTheKernel(t *testing.T) {
 	t.Parallel()
 	for _, wall := range testWalls(t) {

@@ -32,8 +32,8 @@ func TestChangedFilesListsBothSidesOfARename(t *testing.T) {
 	}
 }
 
-// What decides which roots are planned is what git itself says differs, whatever
-// stands where: files in place of directories, links, modes.
+// ChangedFiles decides which roots are planned, so it must agree with git diff, also for links, modes and a file that
+// replaces a directory.
 func TestChangedFilesAreThoseOfGitsOwnComparison(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

@@ -189,7 +189,7 @@ func (c *Clone) Close() {
 
 // Maintain runs git gc --auto. Fetch never does, so that it stays fast. Call this periodically.
 func (c *Clone) Maintain(ctx context.Context) error {
-	c.cmd.clearLocks() // this is disabled while git packs
+	c.cmd.clearLocks() // first, because it does nothing while git packs
 	c.cmd.health.packing.Add(1)
 	defer c.cmd.health.packing.Add(-1)
 	if _, err := c.cmd.git(ctx, "gc", "--auto", "--quiet"); err != nil {

@@ -187,8 +187,8 @@ func TestExistingUsesTheFirstRemoteOrNone(t *testing.T) {
 	}
 }
 
-// A fetch that waits for its turn is shared; one that runs already is not,
-// since it may have looked before the caller asked.
+// Callers share a fetch that is still queued. They do not share a running one, which may have listed the refs before
+// they asked.
 func TestWaitingFetchesAreShared(t *testing.T) {
 	t.Parallel()
 	q := newFetchQueue()

@@ -29,7 +29,7 @@ func wantFiles(t *testing.T, c *Clone, commit string, want map[string]string) st
 			t.Errorf("%s = %q, %v; want %q", name, got, err, text)
 		}
 	}
-	for range 2 { // from the last commit's spare, and from its own
+	for range 2 { // first from the previous commit's spare worktree, then from its own
 		b := borrow(t, c, commit)
 		b.keep = true
 		if err := b.Release(); err != nil {

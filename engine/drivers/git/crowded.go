@@ -38,7 +38,7 @@ func (r *repository) manyLooseTags() bool {
 
 // outdated returns the refspecs whose local refs differ from the remote's. If it cannot tell, it returns all.
 func (f *fetcher) outdated(ctx context.Context, refspecs []string) ([]string, error) {
-	var kinds []string // unlike a pattern, these limit what the remote sends
+	var kinds []string // unlike a ref pattern, these flags limit what the remote sends
 	for _, spec := range refspecs {
 		switch {
 		case strings.HasPrefix(spec, "+refs/heads/"):

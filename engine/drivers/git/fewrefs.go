@@ -18,7 +18,8 @@ import (
 func (r *repository) withoutPackedRefs(outbox string, moves []Move) []string {
 	// From an outbox, git could not delete a packed tracking ref. Leases, in refs/chant, have no tracking refs.
 	deletesTracked := slices.ContainsFunc(moves, func(m Move) bool { return m.New == "" && !strings.HasPrefix(m.Ref, "refs/chant/") })
-	// Conditional includes and some extensions depend on the git directory. A relative remote depends on the top.
+	// Conditional includes and some extensions depend on the git directory. A relative remote URL depends on the top of
+	// the checkout.
 	if deletesTracked || !r.atTop || hasSetting(r.config, "includeif.", "") || hasSetting(r.config, "extensions.", "") {
 		return nil
 	}

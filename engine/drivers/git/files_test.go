@@ -125,7 +125,8 @@ func TestWriteTreeAgreesWithGit(t *testing.T) {
 	}
 }
 
-// withoutA makes a commit's files on top of main, which holds "a" alone.
+// withoutA returns the files for a commit on top of main that leave exactly the given ones. main has only the file "a",
+// so that is deleted.
 func withoutA(all map[string][]byte) map[string][]byte {
 	next := map[string][]byte{}
 	if all["a"] == nil && !clashes(all, "a") {

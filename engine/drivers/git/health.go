@@ -60,7 +60,7 @@ func (h *health) fetched(err error) error {
 		h.failures++
 	}
 	if err != nil && h.problem != nil {
-		return fmt.Errorf("%w; %s", err, h.problem.Error()) // callers decide by the fetch's error alone
+		return fmt.Errorf("%w; %s", err, h.problem.Error()) // %s, so that callers match only the fetch's error
 	}
 	return err
 }

@@ -29,8 +29,8 @@ func (d *deferredTags) leftOut() {
 	d.current = map[string]bool{}
 }
 
-// outdated returns the refs that may have changed on the remote. as numbers the latest fetch that left the tags out; pass
-// it to [deferredTags.fetched].
+// outdated returns the refs that may have changed on the remote. The result "as" is the number of the latest fetch that
+// skipped the tags; pass it to [deferredTags.fetched].
 func (d *deferredTags) outdated(refs []string) (_ []string, as int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -69,7 +69,7 @@ func (c *Clone) UpdateTags(ctx context.Context, names ...string) error {
 	if len(refs) >= manyTags {
 		return c.updateAllTags(ctx)
 	}
-	// In this order, a tag that is pushed meanwhile is never taken for a deleted one.
+	// Read the local refs before the remote's, so that a tag that is pushed meanwhile is never taken for a deleted one.
 	here, err := c.refs.namedRefs(ctx, refs)
 	if err != nil {
 		return err

@@ -117,7 +117,7 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 		if err != nil {
 			return err
 		}
-		// Download addresses come with their own authorization.
+		// Send the credentials only to the batch endpoint. Download addresses come with their own authorization.
 		lfs.url.Store(new(endpoint + "/objects/batch"))
 		lfs.env = append(slices.Clip(lfs.env), "PATH="+filepath.Dir(c.cmd.program)+":"+filepath.Dir(program)+":/usr/bin:/bin")
 	}

@@ -13,8 +13,8 @@ import (
 
 const mainSpec = "+refs/heads/main:refs/remotes/origin/main"
 
-// served is a clone of a remote over smart HTTP; fetch fetches main and tells
-// how many requests git itself made for it.
+// served returns a clone of a remote that is served over smart HTTP. fetch fetches main, and returns how many requests
+// git itself made.
 func served(t *testing.T) (c *Clone, remote string, fetch func() int) {
 	t.Helper()
 	remote = gittest.Bare(t)
@@ -23,7 +23,7 @@ func served(t *testing.T) (c *Clone, remote string, fetch func() int) {
 	c = openClone(t, server.URL)
 	return c, remote, func() int {
 		t.Helper()
-		before := server.Requests("info/refs") // every command of git starts with one
+		before := server.Requests("info/refs") // every git command starts with this request
 		if err := c.Fetch(t.Context(), mainSpec); err != nil {
 			t.Fatal(err)
 		}
@@ -54,8 +54,8 @@ func TestNothingIsFetchedWhileTheRemoteListsTheSameRefs(t *testing.T) {
 	}
 }
 
-// What a push of ours made to be forgotten is no reason to fetch: the refs here say
-// what the remote had.
+// A push discards the cached listing of the remote's refs. No fetch is needed after that if the local refs already
+// match the remote's.
 func TestNothingIsFetchedWhereTheRefsHereAreThoseListed(t *testing.T) {
 	t.Parallel()
 	c, remote, fetch := served(t)
@@ -128,8 +128,8 @@ func TestWhatAnotherRefHoldsIsNotFetchedOnceMore(t *testing.T) {
 	}
 }
 
-// A commit is asked for by its id, which costs a request less, and by the ref that
-// holds it where the remote does not give it otherwise.
+// A commit is fetched by its ID, which saves a request. If the remote refuses that, it is fetched by a ref that
+// contains it.
 func TestACommitIsFetchedByItsIDOrByWhatHoldsIt(t *testing.T) {
 	t.Parallel()
 	for name, listed := range map[string]bool{"by its id": false, "by what holds it": true} {
@@ -144,7 +144,7 @@ func TestACommitIsFetchedByItsIDOrByWhatHoldsIt(t *testing.T) {
 		newer := gittest.Write(t, remote, gittest.Commit{Branch: "topic", From: head, Files: files("a", "3")})
 		gittest.Run(t, remote, "update-ref", "refs/pull/1/head", newer)
 		want := head
-		if listed { // by protocol version 0 a remote gives what it lists
+		if listed { // with protocol version 0, a remote serves only the tips of refs
 			want = newer
 			if err := c.cmd.setConfig(t.Context(), "protocol.version", "0"); err != nil {
 				t.Fatal(err)

@@ -26,8 +26,7 @@ func (c *Clone) DraftMerge(ctx context.Context, base, head string) (commit, tree
 	if base, head, err = c.objects.resolveTwo(ctx, base, head); err != nil {
 		return "", "", nil, err
 	}
-	// A commit can be here before its tree while a fetch of it runs, and git before
-	// 2.45 takes a root tree that is missing for an empty one.
+	// A running fetch can store a commit before its tree, and git before 2.45 treats a missing root tree as empty.
 	for _, commit := range []string{base, head} {
 		if _, err := c.TreeOf(ctx, commit); err != nil {
 			return "", "", nil, fmt.Errorf("merging %s into %s: %w", head, base, err)

@@ -70,8 +70,7 @@ func TestMergeResultOfUnrelatedHistoriesIsAnError(t *testing.T) {
 	}
 }
 
-// A commit is here before its tree while a fetch of it runs, and git before 2.45
-// takes the missing tree for an empty one.
+// A running fetch can store a commit before its tree, and git before 2.45 treats the missing tree as empty.
 func TestMergeResultOfACommitWhoseTreeIsNotHereIsAnError(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
@@ -103,8 +102,7 @@ func TestMergeResultRunsNoMergeDriver(t *testing.T) {
 	}
 }
 
-// A head on top of base is merged without a process; git's own merge of the two has
-// the same tree.
+// A head that descends from base is merged without running git, and gets the same tree as git's own merge.
 func TestMergeResultOfAHeadOnTopOfBaseIsGitsOwn(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
@@ -124,7 +122,8 @@ func TestMergeResultOfAHeadOnTopOfBaseIsGitsOwn(t *testing.T) {
 	}
 }
 
-// Git leaves the edited file in place, so the tree alone does not show that a person decided.
+// If one side deletes a file that the other edits, git keeps the edited file. So the tree alone does not show that a
+// person resolved a conflict.
 func TestResolvingAConflictIsMoreThanAMerge(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

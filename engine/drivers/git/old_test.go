@@ -81,7 +81,7 @@ func TestAnOldCloneFetchesWithoutReadingItsTags(t *testing.T) {
 	if left := must[string](t)(c.Ref(t.Context(), "refs/remotes/origin/side")); left != "" {
 		t.Error("a deleted branch is still here")
 	}
-	// Git fails if it reads this tag.
+	// Add a tag whose object is missing, so that git fails if the fetch reads the tags.
 	file := filepath.Join(c.Dir(), "packed-refs")
 	check(t, os.WriteFile(file, append(must[[]byte](t)(os.ReadFile(file)), strings.Repeat("1", 40)+" refs/tags/zz\n"...), 0o600))
 	moved := write(t, remote, "main", "a", "2")

@@ -17,7 +17,8 @@ func isBlockedRef(stderr string) bool {
 
 // prune removes the tracking refs of the branches that the remote no longer has.
 func (f *fetcher) prune(ctx context.Context) error {
-	// In this order, a branch that is pushed meanwhile is never taken for a deleted one.
+	// Read the local refs before the remote's, so that a branch that is pushed meanwhile is never taken for a deleted
+	// one.
 	here, err := f.refs.localRefs(ctx, trackingPrefix)
 	if err != nil {
 		return err

@@ -40,7 +40,8 @@ func (c *Clone) DraftReplay(ctx context.Context, from, to, onto string) (commit 
 	if err != nil {
 		return "", nil, err
 	}
-	// With one parent, the history of "to" cannot choose another merge base.
+	// Squash the difference into one commit on top of "from", so that the history of "to" cannot give another merge
+	// base.
 	by := Signature{Person: Person{Name: "chant", Email: "chant@localhost"}, At: at}
 	squashed, err := c.WriteCommit(CommitSpec{Tree: tree, Parents: []string{from}, Author: by, Committer: by, Message: "Squash " + to})
 	if err != nil {

@@ -26,7 +26,8 @@ func (r *repository) locate(ctx context.Context) error {
 		return err
 	}
 	r.config = config
-	// file, the path of the repository's configuration, is relative to the top of the checkout, which dir usually is.
+	// file is the path of the repository's configuration, relative to the top of the checkout. Commands usually run
+	// there, so try that first.
 	if (file == "config" || file == ".git/config") && !hasSetting(config, "extensions.objectformat", "") {
 		dir, absErr := filepath.Abs(r.cmd.dir)
 		dir, linkErr := filepath.EvalSymlinks(dir)

@@ -83,7 +83,7 @@ func (r *resident) used() {
 		r.idle = time.AfterFunc(idleTime, r.end)
 	}
 	r.idle.Reset(idleTime)
-	// One that is locked is in use, and its idle timer ends it later.
+	// A locked process is in use, so leave it to its idle timer.
 	if surplus := r.repo.residents.touch(r); surplus != nil && surplus.mu.TryLock() {
 		defer surplus.mu.Unlock()
 		surplus.endLocked()

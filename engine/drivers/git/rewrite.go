@@ -144,7 +144,7 @@ func (c *Clone) Purge(ctx context.Context, former []string, tip string, refs ...
 			return nil, err
 		}
 	}
-	defer c.Close() // the reader has the old packs open
+	defer c.Close() // git cat-file has the old packs open
 	if _, err := c.cmd.git(ctx, "repack", "-a", "-d", "-l", "-q"); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ type Survey struct {
 	Files []string
 	// Remote is the address of origin, or of the only remote. It may hold a password.
 	Remote string
-	// Branch is the default branch. It is empty if nothing tells.
+	// Branch is the default branch. It is empty if that is not known.
 	Branch string
 	// BranchGuessed says that Branch is merely the one checked out.
 	BranchGuessed bool

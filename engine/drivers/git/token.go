@@ -28,7 +28,8 @@ const (
 	tokenUser = "x-access-token"
 	// tokenHelper is a git credential helper.
 	tokenHelper = `!f() { cat >/dev/null; [ "$1" != get ] || printf 'username=` + tokenUser + `\npassword=%s\n' "$` + tokenVar + `"; }; f`
-	// gitlabJobUser has a job token, which usually cannot push and whose pushes start no pipeline.
+	// gitlabJobUser is the user name of GitLab's job token, which usually cannot push and whose pushes start no
+	// pipeline.
 	gitlabJobUser = "gitlab-ci-token"
 )
 

@@ -12,11 +12,10 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// Acquire takes a lease for ttl, DefaultTTL when not positive, MaxTTL at most. A live lease of
-// anyone else, or one that this process holds already, is *Held. Whether
-// another's lease is dead is judged by how long this Leases has seen it
-// unchanged, so a first sight never takes it over. Who loses a race looks again. A lease that the remote does
-// not hold is not taken: ErrRace, ErrPushRejected or git.ErrUnreachable.
+// Acquire takes a lease for ttl: DefaultTTL if that is not positive, and at most MaxTTL. It returns *Held if another
+// holder's lease is live, or if this process already holds it. A lease counts as dead only after this Leases has seen
+// it unchanged for long enough, so the first call never takes one over. After losing a race, Acquire reads the lease
+// again. If the remote does not store the lease, the error is ErrRace, ErrPushRejected or git.ErrUnreachable.
 func (l *Leases) Acquire(ctx context.Context, key, op string, ttl time.Duration) (*Lease, error) {
 	if ttl <= 0 {
 		ttl = DefaultTTL
@@ -31,7 +30,7 @@ func (l *Leases) Acquire(ctx context.Context, key, op string, ttl time.Duration)
 		return nil, &Held{Key: key, Op: op, Holder: l.holder}
 	}
 	x, err := l.acquireFree(ctx, key, op, ttl)
-	// Whoever was faster is seen to hold it as soon as its push has landed.
+	// After losing a race, try again until the winner's push is visible, so that the error names the holder.
 	for deadline := time.Now().Add(racePatience); errors.Is(err, ErrRace) && time.Now().Before(deadline) && pause(ctx) == nil; {
 		x, err = l.acquire(ctx, key, op, ttl)
 	}
@@ -92,8 +91,8 @@ func (at standing) held(key string, left time.Duration) *Held {
 	}
 }
 
-// Read returns the record that stands, dead or alive, nil when there is none.
-// Reading is also how a holder comes to be known as dead (see Acquire).
+// Read returns the current record of a lease, expired or not, or nil if there is none. It also starts the time after
+// which an unchanged lease counts as dead; see Acquire.
 func (l *Leases) Read(ctx context.Context, key string) (*Record, error) {
 	at, err := l.look(ctx, key)
 	if err != nil {
@@ -139,7 +138,7 @@ type Lease struct {
 	mu     sync.Mutex
 	record Record
 	oid    string        // of record
-	until  time.Duration // own monotonic time it is good until
+	until  time.Duration // when it expires, by this process's monotonic clock
 	ended  bool
 }
 
@@ -150,7 +149,7 @@ func (x *Lease) check(ctx context.Context) (standing, error) {
 		return standing{}, err
 	}
 	if err := x.same(at); err != nil {
-		x.until = 0 // lost once is lost for good
+		x.until = 0 // a lost lease stays lost
 		return at, err
 	}
 	return at, nil
@@ -167,15 +166,14 @@ func (x *Lease) Verify(ctx context.Context) error {
 		return err
 	}
 	at, err := x.leases.fetched(ctx, x.key)
-	if err == nil && x.same(at) != nil { // only a new fetch decides that it is lost
+	if err == nil && x.same(at) != nil { // fetch again before deciding that the lease is lost
 		_, err = x.check(ctx)
 	}
 	return err
 }
 
-// Live tells without asking the remote whether the lease was renewed in time
-// and not found lost since; ErrLost says that nothing may start. It waits for a
-// renewal that is under way.
+// Live returns ErrLost if the lease was not renewed in time, or has been found lost. No step may start then. It does
+// not contact the remote, but waits for a renewal that is under way.
 func (x *Lease) Live() error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -202,8 +200,8 @@ func (x *Lease) same(at standing) error {
 	return nil
 }
 
-// Renew moves the expiry on by the lease's ttl from now. It needs the lease
-// live and own. A holder that can't renew starts no new step.
+// Renew extends the lease to its ttl from now. The lease must be live and still this holder's. A holder that cannot
+// renew must start no new step.
 func (x *Lease) Renew(ctx context.Context) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -247,8 +245,8 @@ func (x *Lease) replace(ctx context.Context, oid string) error {
 	return err
 }
 
-// Release gives the lease back. After it this Lease is good for nothing,
-// whatever the error; a lease that could not be removed ends by itself.
+// Release gives up the lease. This Lease cannot be used afterwards, even after an error. A lease that could not be
+// removed expires by itself.
 func (x *Lease) Release(ctx context.Context) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

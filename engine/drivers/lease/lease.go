@@ -72,9 +72,8 @@ func NewHolder() (string, error) {
 	return fmt.Sprintf("%s:%d:%s", host, os.Getpid(), hex.EncodeToString(id[:])), nil
 }
 
-// Leases are the leases of one clone as one holder sees them. Its methods may
-// be called concurrently. Use one Leases per process and clone: what it has
-// seen of other holders is how it knows that they are dead.
+// Leases are the leases of one clone as one holder sees them. Its methods may be called concurrently. Use one Leases
+// per process and clone: it knows that another holder is dead only by having seen that lease stay unchanged.
 type Leases struct {
 	clone  *git.Clone
 	holder string
@@ -85,7 +84,7 @@ type Leases struct {
 	mine map[string]bool // keys held or being acquired here
 }
 
-// sighting is since when a key's record has not changed.
+// sighting is a lease's object, and the time when this process first saw it.
 type sighting struct {
 	oid   string
 	since time.Duration
@@ -96,9 +95,8 @@ func Open(clone *git.Clone, holder string, clock Clock) *Leases {
 	return &Leases{clone: clone, holder: holder, clock: clock, seen: map[string]sighting{}, mine: map[string]bool{}}
 }
 
-// observe notes a key's record and returns how long until it counts as dead, by
-// our own monotonic clock since we first saw it unchanged: neither clock's wall
-// time decides.
+// observe notes a key's record, and returns how long it must still stay unchanged to count as dead. Only this process's
+// monotonic clock decides that, never a wall clock.
 func (l *Leases) observe(key string, at standing) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -72,7 +72,7 @@ func wantHeld(tb testing.TB, err error, holder string) {
 	}
 }
 
-// holds is nil while the lease is held and read to be so.
+// holds returns nil if the remote still has the lease.
 func holds(tb testing.TB, x *Lease) error {
 	tb.Helper()
 	x.mu.Lock()
@@ -116,7 +116,7 @@ func TestOneHolderAtATime(t *testing.T) {
 	}
 }
 
-// Names of envs and projects come from one repository each, and may be the same.
+// An environment and a workspace project may have the same name.
 func TestAProjectNamedLikeAnEnvSharesNoLease(t *testing.T) {
 	t.Parallel()
 	l := open(t, gittest.Bare(t), "a:1:00000000", newClock())

@@ -37,7 +37,7 @@ done`)
 // earlier reads and writes a lease as the releases that stored it as a blob do.
 type earlier struct{ *Leases }
 
-// look returns the lease's object. Those releases take, renew, release and unlock nothing after an error.
+// look returns the lease's object, as those releases read it. After an error here, they do nothing with the lease.
 func (e earlier) look(t *testing.T) (string, error) {
 	t.Helper()
 	wantErr(t, e.clone.Fetch(t.Context(), "+refs/chant/lease/"+key+"*:refs/chant/lease-remote/"+key+"*"), nil)

@@ -16,8 +16,8 @@ type Record struct {
 	Token      string `json:"token"`  // changes only when the lease changes hands
 	AcquiredAt string `json:"acquiredAt"`
 	ExpiresAt  string `json:"expiresAt"`
-	// RenewedAt is ours and absent until the first renewal: with it the length
-	// of the lease can be read by the holder's clock alone.
+	// RenewedAt is absent until the first renewal. With ExpiresAt, it gives the length of the lease by the holder's
+	// clock alone.
 	RenewedAt string `json:"renewedAt,omitempty"`
 }
 

@@ -11,9 +11,9 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// standing is what a key's ref holds.
+// standing is the current value of a lease's ref.
 type standing struct {
-	oid string // what counts: the remote's, or the local one without a remote; "" for none
+	oid string // from the remote, or local if there is no remote; "" for none
 	// record is what oid holds; bad says why it could not be read.
 	record Record
 	bad    error
@@ -98,7 +98,7 @@ func (l *Leases) track(ctx context.Context, key, old, oid string) {
 	}
 }
 
-// landed finds out whether a push that had no answer was taken.
+// landed reports whether the remote accepted a push whose response was lost.
 func (l *Leases) landed(ctx context.Context, key, oid string) bool {
 	at, err := l.look(ctx, key)
 	return err == nil && at.oid == oid

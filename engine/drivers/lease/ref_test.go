@@ -28,7 +28,7 @@ func TestAPartitionedHolderCannotRenewOrPassACheck(t *testing.T) {
 	ours.pass(DefaultTTL)
 	acquire(t, b)
 	web.SetDown(false)
-	// The local copy still names a; the remote has the last word.
+	// The local ref still names the first holder, but the remote decides.
 	wantErr(t, holds(t, x), ErrLost)
 	_, err = a.Acquire(t.Context(), "other", "op", DefaultTTL)
 	if err != nil {
@@ -99,8 +99,7 @@ func TestWithoutARemoteTheLocalRefCounts(t *testing.T) {
 	acquire(t, b)
 }
 
-// Of any number of holders that reach for one key at once, one has it, and the
-// others are told that it does.
+// If several holders try to acquire one key at once, one gets it, and the others learn who has it.
 func TestARaceHasOneWinner(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)

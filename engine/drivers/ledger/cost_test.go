@@ -65,7 +65,7 @@ func TestAnAppendStartsAtMostTwoProcesses(t *testing.T) {
 	foreign(t, remote, gateFile, "0\n1\n2\ntheirs")
 	started()
 	add(t, l, "3")
-	if got := started(); len(got) > 2 { // the other one follows the remote
+	if got := started(); len(got) > 2 { // the second process fast-forwards to the remote
 		t.Errorf("an append after another writer's started %v", got)
 	}
 }

@@ -43,8 +43,8 @@ func checkout(tb testing.TB, remote string) *Ledger {
 	return Open(c, clock)
 }
 
-// line decides to add one line to the gate file unless it is there, as every
-// decide must.
+// line returns a Decide that appends a line to the gate file. Like every Decide, it first checks whether the line is
+// already there.
 func line(text string) Decide { return lineTo(gateFile, text) }
 
 func lineTo(path, text string) Decide {

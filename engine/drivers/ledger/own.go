@@ -11,15 +11,15 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// corrections undo the changes by others that a sealing writer (see OpenSealed) does not believe. Its next commit stores
-// them, so a sealed commit needs only the corrections that its custody.Claims list.
+// corrections undo the changes to the ledger that the server (see OpenSealed) does not accept from other writers. Its
+// next commit stores them, so a commit with its seal needs only the corrections that its custody.Claims list.
 type corrections struct {
-	tip, accepted   string // that they were made for
+	tip, accepted   string // the commits that they were computed for
 	restored        map[string][]byte
 	ignored, copied map[string]bool
 }
 
-// believed returns the snapshot of a tip, without the changes by others that this writer does not believe.
+// believed returns the snapshot of a tip, without the changes by other writers that this one rejects.
 func (l *Ledger) believed(ctx context.Context, tip string) (*Snapshot, error) {
 	snap, err := l.at(ctx, tip)
 	if err != nil || l.key == nil || tip == "" {
@@ -65,14 +65,15 @@ func (l *Ledger) correctionsAt(ctx context.Context, snap *Snapshot) (*correction
 	return c, nil
 }
 
-// acceptedFor returns a commit that is believed as it stands: the tip if that is sealed, or else the accepted one.
+// acceptedFor returns a commit whose content is trusted without checks: the tip if it has this writer's seal, or else
+// the one stored in Accepted.
 func (l *Ledger) acceptedFor(ctx context.Context, tip git.Commit) (string, error) {
 	sealed, err := l.isSealed(ctx, tip)
 	if err != nil || sealed {
 		return tip.SHA, err
 	}
 	accepted, known, err := l.accepted.Load(ctx)
-	if !known { // the next fetch accepts it
+	if !known { // none is stored yet; the next fetch stores this tip
 		return tip.SHA, err
 	}
 	return accepted, err
@@ -174,7 +175,8 @@ func (l *Ledger) correct(ctx context.Context, trusted string, tip *Snapshot) (*c
 	return c, nil
 }
 
-// replay returns the believed version of each guarded file that was changed between a trusted snapshot and a tip.
+// replay returns the accepted version of each file that only the server may write, and that was changed between a
+// trusted snapshot and a tip.
 func (l *Ledger) replay(ctx context.Context, claims custody.Claims, base *Snapshot, tip string) (map[string][]byte, error) {
 	kept := map[string][]byte{}
 	if base.tip == tip {
@@ -185,7 +187,8 @@ func (l *Ledger) replay(ctx context.Context, claims custody.Claims, base *Snapsh
 		return nil, err
 	}
 	slices.Reverse(commits)
-	// A merge can drop a change of the base that its first parent never had.
+	// A merge can drop a change that the base has and its first parent never had, so also compare the tip with the
+	// base.
 	if slices.ContainsFunc(commits, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
 		commits = append(commits, git.Commit{SHA: tip, Parent: base.tip})
 	}
@@ -271,7 +274,7 @@ func version(ctx context.Context, clone *git.Clone, commit, path string) ([]byte
 	return data, err
 }
 
-// withCorrections adds to the files of a commit what makes its tree the believed one.
+// withCorrections adds to a commit's files those that undo the rejected changes of other writers.
 func (s *Snapshot) withCorrections(files map[string][]byte) (map[string][]byte, error) {
 	if len(s.restored)+len(s.ignored)+len(s.copied) == 0 {
 		return files, nil
@@ -302,8 +305,8 @@ func (s *Snapshot) Claims() (custody.Claims, error) {
 	return custody.Parse(data)
 }
 
-// Disbelieved returns the branch's version of a file if the snapshot reads another, because it does not believe that
-// version's writer. Otherwise it returns nil.
+// Disbelieved returns the branch's version of a file if the snapshot rejects that version because of who wrote it.
+// Otherwise it returns nil.
 func (s *Snapshot) Disbelieved(path string) ([]byte, error) {
 	if !s.ignored[path] && !s.copied[path] {
 		return nil, nil

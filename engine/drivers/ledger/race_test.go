@@ -89,8 +89,8 @@ func TestAWriterThatAlwaysLosesGivesUp(t *testing.T) {
 	}
 }
 
-// A crash at any point leaves a ledger that the next start reads without doubt,
-// and where deciding again writes the line once.
+// After a crash at any point, the next start can read the ledger, and repeating the update writes the line exactly
+// once.
 func TestACrashAtAnyPointLeavesNothingDiverged(t *testing.T) {
 	t.Parallel()
 	for _, point := range []string{"push", "pushed", "moved"} {
@@ -193,7 +193,7 @@ func TestWaitingUpdatesAreWrittenTogether(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range writers {
 		all.Go(func() {
-			// Every second one refuses to write what another wrote already.
+			// Two writers have each line, and the second finds it already written.
 			w, err := l.Update(t.Context(), "Gate resolution record", line(fmt.Sprint(i/2)))
 			if err != nil || !w.Pushed {
 				t.Errorf("writer %d: %+v, %v", i, w, err)
@@ -216,7 +216,7 @@ func TestWaitingUpdatesAreWrittenTogether(t *testing.T) {
 	}
 }
 
-// One member's impossible write fails nobody else's.
+// An invalid write does not fail the other updates that are written together with it.
 func TestAnImpossibleWriteInAGroupFailsAlone(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
@@ -250,7 +250,7 @@ func TestAnImpossibleWriteInAGroupFailsAlone(t *testing.T) {
 	}
 }
 
-// crowd is writers in several clones reaching for several files at once.
+// crowd is a set of writers, in several clones, that update several files at once.
 type crowd struct {
 	clones, perClone int
 	paths            []string

@@ -42,7 +42,7 @@ func (s *Snapshot) isRedacted(path string) bool {
 	if records, _ := s.List(RedactionsDir); len(records) == 0 {
 		return false
 	}
-	data, _, _ := s.Read(path) // the write reports what cannot be read
+	data, _, _ := s.Read(path) // the later write reports a read error
 	_, wrapped := Unwrap(data)
 	return wrapped
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// Accepted stores, outside of the ledger, the commit up to which a sealing writer believes the records of others.
+// Accepted stores, outside of the ledger, the commit up to which the server trusts the records of other writers; see
+// OpenSealed.
 type Accepted interface {
 	// Load returns that commit, which is "" if there was no ledger. known is false before Start.
 	Load(ctx context.Context) (commit string, known bool, err error)
@@ -31,7 +32,7 @@ func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Acc
 	return l
 }
 
-// start stores the first tip that a sealing writer sees as the accepted commit, unless one is stored already.
+// start stores the first tip that a ledger from OpenSealed sees as its accepted commit, unless one is stored already.
 func (l *Ledger) start(ctx context.Context, tip string) error {
 	if l.key == nil || l.started.Load() {
 		return nil
@@ -41,7 +42,7 @@ func (l *Ledger) start(ctx context.Context, tip string) error {
 	return err
 }
 
-// AcceptedCommit returns the commit up to which a sealing writer believes the records of others, or "".
+// AcceptedCommit returns the commit up to which a ledger from OpenSealed trusts the records of other writers, or "".
 func (l *Ledger) AcceptedCommit(ctx context.Context) (commit string, known bool, err error) {
 	if l.key == nil {
 		return "", false, nil

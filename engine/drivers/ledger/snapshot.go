@@ -59,7 +59,7 @@ func (l *Ledger) Fetched(ctx context.Context) (*Snapshot, error) {
 // Before returns the ledger as it was before one of its commits.
 func (l *Ledger) Before(ctx context.Context, commit string) (*Snapshot, error) {
 	parent, err := l.clone.Resolve(ctx, commit+"^")
-	if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the first commit has none
+	if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the first commit has no parent
 		return nil, fmt.Errorf("reading the ledger: %w", err)
 	}
 	return l.at(ctx, parent)

@@ -11,11 +11,11 @@ import (
 // state has the commit IDs of the ledger's refs, with "" for a missing ref, and the options of the next push.
 type state struct {
 	local, remote, seen string
-	tip                 string   // what may be trusted
+	tip                 string   // the commit to read and to build on
 	assumed             bool     // remote was not fetched just now
 	deletion            git.Move // to push with the next commit
 	mustPush            bool     // a commit that the remote refuses is not stored
-	remoteOnly          bool     // nor is one whose push fails for another reason
+	remoteOnly          bool     // a commit whose push fails for any reason is not stored
 }
 
 // assume returns the state as it was last fetched or written, without a fetch. It returns errAgain if a fetch is needed.
@@ -41,8 +41,8 @@ func (l *Ledger) confirm(ctx context.Context, at state) error {
 	return err
 }
 
-// sync applies the fetch-before-use rule: it fetches, refuses what can't be
-// trusted, and moves the local branch on when the remote is ahead.
+// sync fetches, refuses a ledger that was rewound or has diverged, and fast-forwards the local branch if the remote is
+// ahead.
 func (l *Ledger) sync(ctx context.Context) (state, error) {
 	if l.clone.Remote() != "" {
 		if err := l.fetch(ctx); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
-// Fetch before use: one test a row of its table.
+// These tests check what a fetch does for each relation between the local ledger and the remote one.
 
 func TestARemoteWithoutTheBranchIsAnEmptyLedger(t *testing.T) {
 	t.Parallel()
@@ -139,7 +139,7 @@ func TestARewoundRemoteIsRefusedUntilAccepted(t *testing.T) {
 				_, err := l.Update(t.Context(), "x", line("new"))
 				wantErr(t, err, ErrRewound)
 				wantErr(t, snapshotErr(t.Context(), l), ErrRewound)
-				// Also when the local branch was lost and cannot tell.
+				// The rewind is also detected if the local branch is lost.
 				gittest.Run(t, l.clone.Dir(), "update-ref", "-d", localRef)
 				wantErr(t, snapshotErr(t.Context(), l), ErrRewound)
 

@@ -33,7 +33,7 @@ type Written struct {
 	Pushed bool
 	// Deleted reports that the push also deleted the ref that UpdateAndDelete named.
 	Deleted bool
-	// Warning is for people: what was written is true here and not yet there.
+	// Warning tells the user that the write is stored locally, but is not on the remote yet.
 	Warning string
 }
 
@@ -42,20 +42,18 @@ type Written struct {
 // faster. Its error fails its own Update only.
 type Decide = func(*Snapshot) ([]File, error)
 
-// Update fetches, decides, and writes what was decided as one commit on exactly
-// the tip it was decided on, pushed before the local branch moves.
-// Updates that wait while another one is being written are decided
-// one after another, each seeing those before, and written together. The commit
-// is theirs in common; message is its subject when they agree on it.
+// Update fetches, decides, and writes what was decided as one commit on exactly the tip it was decided on, pushed
+// before the local branch moves. Updates that wait while another one is being written are decided one after another,
+// each seeing those before, and written together. They share one commit, whose subject is message if they all give the
+// same.
 //
-// decide runs on the caller's goroutine. When ctx ends after it ran, Update
-// returns at once and what was decided may or may not be written; otherwise an
-// error means that nothing was written here, and with ErrUnreachable that it is
-// not known whether the remote took it. Every retry decides again, so a decide
-// that looks for its own record first never writes it twice.
+// decide runs on the caller's goroutine. When ctx ends after it ran, Update returns at once and what was decided may or
+// may not be written; otherwise an error means that nothing was written here, and with ErrUnreachable that it is not
+// known whether the remote took it. Every retry decides again, so a decide that looks for its own record first never
+// writes it twice.
 //
-// In a checkout of the user's, a write that the remote did not take stays as a
-// local fact with a Warning. In a clone of ours it is an error.
+// In a checkout of the user's, a write that the remote did not take stays as a local fact with a Warning. In a clone of
+// ours it is an error.
 func (l *Ledger) Update(ctx context.Context, message string, decide Decide) (Written, error) {
 	return l.update(ctx, message, decide, false, git.Move{})
 }
@@ -122,7 +120,7 @@ type answer struct {
 type outcome struct {
 	written  Written
 	err      error
-	replaced []File // that the remote may have refused
+	replaced []File // files that were replaced by their File.Instead
 }
 
 // ask has the Update's caller run its Decide on s. present is false if the caller has stopped waiting.

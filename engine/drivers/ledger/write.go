@@ -19,7 +19,7 @@ import (
 // another writer was faster.
 const maxAttempts = 10
 
-// errAgain says that another writer was faster: decide on what stands now.
+// errAgain means that another writer was faster, so the update must be decided again on the new tip.
 var errAgain = errors.New("conflict with a concurrent write")
 
 // serve writes one group of requests, and retries when another writer was faster.
@@ -62,8 +62,7 @@ func (l *Ledger) settle(ctx context.Context, group []*request, err error) {
 	}
 }
 
-// pause waits a little longer after each lost attempt, each writer its own
-// time; false when ctx ended.
+// pause waits before a retry, for a random time that grows with each attempt. It returns false if ctx ended.
 func pause(ctx context.Context, attempt int) bool {
 	most := min(20*time.Millisecond<<attempt, time.Second)
 	timer := time.NewTimer(rand.N(most)) //nolint:gosec // spreads writers, guards nothing
@@ -113,7 +112,7 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 			return err
 		}
 	}
-	if written.Tip == at.tip { // no push has confirmed it
+	if written.Tip == at.tip { // nothing was pushed, so check that the tip is current
 		if err := l.confirm(ctx, at); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (k Key) derive(use string) ([]byte, error) {
 	return hkdf.Expand(sha256.New, k.secret[:], "chant sealed "+use, sha256.Size)
 }
 
-// id names the key in a file, so that a wrong key is told from a changed file.
+// id identifies the key in a file, to distinguish a wrong key from a changed file.
 func (k Key) id() string {
 	name, err := k.derive("name")
 	if err != nil {

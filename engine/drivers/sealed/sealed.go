@@ -1,10 +1,8 @@
-// Package sealed keeps bytes in files that nobody reads, and nobody changes
-// unseen, without a key: what an apply carries over to its next run, and the
-// states that a group has under way, hold values that are secret.
+// Package sealed encrypts files, so that nobody can read them, or change them unnoticed, without a key. chant uses it
+// for data with secrets, such as what an apply saves for its next run and the states of a running group.
 //
-// A file is one line that names the format, the key, the size and the purpose,
-// then AES-256-GCM over the content, with that line as additional data. A file of
-// one purpose therefore never passes for one of another.
+// A file is one line that names the format, the key, the size and the purpose, followed by the content in AES-256-GCM
+// with that line as additional data. So a file of one purpose never passes for one of another.
 package sealed
 
 import (
@@ -19,8 +17,7 @@ import (
 	"strings"
 )
 
-// BrokenError is a file that is there and is not what was sealed with this key for
-// this purpose. Nothing of its content is known.
+// BrokenError means that a file exists, but was not sealed with this key for this purpose, or has been changed.
 type BrokenError struct{ Path, Why string }
 
 func (e *BrokenError) Error() string { return e.Path + ": " + e.Why }

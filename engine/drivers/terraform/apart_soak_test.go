@@ -34,12 +34,12 @@ func TestAWorkspaceOnS3IsAnObjectOfItsOwn(t *testing.T) {
 	if diff := cmp.Diff(want, store.keys()); diff != "" || store.text("prod/net.tfstate") != before {
 		t.Errorf("objects (-want +got):\n%s; the declared one is now %s", diff, store.text("prod/net.tfstate"))
 	}
-	s.target.Root.Workspace = "pr-13" // init makes a first workspace and no second
+	s.target.Root.Workspace = "pr-13" // init treats a second workspace differently from the first
 	s.apply(d, s.replan(d))
 	if diff := cmp.Diff([]string{want[0], "pr-13/pr-13/prod/net.tfstate", want[1]}, store.keys()); diff != "" || store.text("prod/net.tfstate") != before {
 		t.Errorf("objects of two pull requests (-want +got):\n%s", diff)
 	}
-	// A key that leads out of the workspace's folder is a declared state's.
+	// A key with ".." could reach the state of a declared root, so it is refused.
 	s.target.Root.BackendConfig["key"] = "../../prod/net.tfstate"
 	if _, err := d.Plan(context.Background(), s.target, nil); err == nil || !strings.Contains(err.Error(), "could lead out") {
 		t.Errorf("got %v", err)

@@ -20,15 +20,13 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// asPull has the site's root run in a workspace of a pull request, beside itself as
-// declared.
+// asPull makes the site's root run in a pull request's workspace, which must stay apart from the declared root's state.
 func (s *site) asPull() {
 	s.target.Apart = []project.Root{s.target.Root}
 	s.target.Root.Workspace = "pr-12"
 }
 
-// The worst a pull request's environment could do is to apply onto, or to destroy,
-// the state of a declared one.
+// A pull request's environment must never apply to, or destroy, the state of a declared root.
 func TestAPullRequestsWorkspaceLeavesTheDeclaredStateAsItIs(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot + "output \"where\" {\n  value = terraform.workspace\n}\n"})
@@ -169,7 +167,7 @@ resource "terraform_data" "net" {
 }
 `
 
-// bucket answers what the s3 backend asks of one bucket, by path.
+// bucket is a fake S3 bucket for the s3 backend, with objects by path.
 type bucket struct {
 	mu      sync.Mutex
 	objects map[string]string
@@ -222,9 +220,8 @@ func (b *bucket) list(w http.ResponseWriter, prefix string) {
 	_ = xml.NewEncoder(w).Encode(result)
 }
 
-// Where a root's state is can be told without its plan, whatever its variables are: of a
-// hole, which has no plan. A root that can't be initialised yet may be waiting for what
-// makes its backend; one that is declared wrong stays so.
+// Place finds a root's state without a plan or variables, as needed for a root that waits for an output. A failed init
+// is no error, because another root may have yet to create the backend. A wrong declaration is one.
 func TestWhereAStateIsIsToldWithoutAPlan(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})

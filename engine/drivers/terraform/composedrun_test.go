@@ -20,8 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Components of one run: app reads what net makes, note what app makes, and edge
-// what net makes, after note.
+// In these components, app reads net, and note reads app. edge reads net and runs after note.
 var composedComponents = []string{
 	`{"name":"net","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"net"}]}]}`,
 	`{"name":"app","dependsOn":[],"deploy":[{"phase":"Apply","steps":[{"kind":"terraform-apply","root":"app","vars":{
@@ -38,7 +37,7 @@ resource "terraform_data" "edge" { input = "edge of ${var.cidr}" }
 output "edge" { value = terraform_data.edge.output }
 `
 
-// composedRun is what stands while the components run.
+// composedRun has the components of a run, and the outputs that they have applied so far.
 type composedRun struct {
 	*site
 
@@ -76,7 +75,7 @@ func newComposedRun(s *site) (*composedRun, compose.Input) {
 	return r, in
 }
 
-// resolve is a component's variables as far as they have a value, and what has none.
+// resolve returns the variables of a component that have a value, and the reads that have none.
 func (r *composedRun) resolve(name string) (map[string]digest.Value, []project.Read) {
 	r.t.Helper()
 	resolved, missing, err := project.Resolve(r.components[name].Steps()[0], project.Inputs{Outputs: r.outputs})
@@ -90,7 +89,7 @@ func (r *composedRun) resolve(name string) (map[string]digest.Value, []project.R
 	return vars, missing
 }
 
-// group is what the driver is asked for, from what was decided.
+// group converts a group that package compose chose into the driver's target.
 func (r *composedRun) group(g compose.Group) engine.GroupTarget {
 	t := engine.GroupTarget{Group: g.ID, RunDir: shortDir(r.t)}
 	for _, name := range g.Members {
@@ -112,8 +111,7 @@ func (r *composedRun) keep(component string, outputs map[string]engine.Output) {
 	}
 }
 
-// A member that the driver refuses is given back as a reason, and what is left is
-// composed again.
+// If the driver refuses a member, the remaining ones are composed into a smaller group.
 func TestARefusedMemberLeavesASmallerGroup(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()

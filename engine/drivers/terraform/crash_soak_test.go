@@ -39,8 +39,8 @@ func TestAFailedApplyIsRecoveredAsFailed(t *testing.T) {
 	}
 }
 
-// A killed command has nobody who asks how its apply ended: the next plan finds the state
-// that the backend did not take, and does not make it again.
+// If chant is killed, nothing recovers its apply. The next plan must find the state that the backend rejected, and not
+// create its resources again.
 func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	t.Parallel()
 	testenv.Sandbox(t) // only with mounts can a plan run beside the apply
@@ -60,11 +60,11 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	}
 	_ = running.Wait()
 	backend.set(true, nil)
-	again := s.target // in files of its own
+	again := s.target // with its own directories
 	again.RunDir, again.Worktree = shortDir(t), shortDir(t)
 	again.ProjectDir = again.Worktree
 	s.write(again.Worktree, map[string]string{"roots/net/main.tf": strings.Replace(waitingRoot(ready, goOn), `"local"`, `"http"`, 1)})
-	if _, err := d.Plan(t.Context(), again, nil); err != nil { // no lock of this backend keeps it
+	if _, err := d.Plan(t.Context(), again, nil); err != nil { // this backend has no lock to block it
 		t.Fatalf("beside one that runs: %v", err)
 	}
 	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {
@@ -84,7 +84,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	backend.set(false, state) // as a person pushes it
+	backend.set(false, state) // as if a user had pushed the state
 	again.RunDir = shortDir(t)
 	if p, err := d.Plan(t.Context(), again, nil); err != nil || !p.NoChanges {
 		t.Errorf("after it was pushed: %v, %v", entries(p), err)

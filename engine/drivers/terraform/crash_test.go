@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/unpushed"
 )
 
-// waitingRoot's apply says that it runs and waits to be let go on.
+// waitingRoot returns a root whose apply writes to the pipe ready, and then waits on the pipe goOn.
 func waitingRoot(ready, goOn string) string {
 	return backend + `
 resource "terraform_data" "net" {
@@ -122,10 +122,10 @@ func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	d := s.driver()
 	p := s.plan(d)
-	// What a power loss leaves of an apply that had started.
+	// Create the files that a power loss leaves of a started apply.
 	dir := filepath.Join(p.Target.RunDir, layout.ApplyDir)
 	s.write(dir, map[string]string{"lock": "", "child.lock": "", "started": ""})
-	// Its backend took no state before that: what it made is known to this file alone.
+	// The backend had rejected the state, so only errored.tfstate records what the apply created.
 	s.write(p.Target.RunDir, map[string]string{unpushed.ApplyDirFile: `{"worktree":"` + s.checkout + `","dir":"roots/net"}`})
 	s.write(s.checkout, map[string]string{"roots/net/" + layout.ErroredFile: `{"version":4,"serial":1,"lineage":"l","resources":[{}]}`})
 	out, found, err := d.Recover(context.Background(), p)

@@ -107,8 +107,8 @@ output "all" { value = [var.name, var.tags, var.on, var.size, var.file] }
 	}
 }
 
-// An output that another root reads may be longer than an argument of a process can be,
-// and hold what looks like a template of the tool's.
+// An output that another root reads may be too long for a command-line argument, and may look like a Terraform
+// template.
 func TestAReadValueIsGivenAsItIs(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `
@@ -261,7 +261,7 @@ func TestTwoRootsOfOneDirectoryPlannedTogetherDoNotMix(t *testing.T) {
 	wg.Wait()
 }
 
-// The wrapper logs each run of the tool and stands for a second one.
+// A wrapper script, named tofu, logs each run of the real binary.
 func TestTheToolIsRunNoMoreOftenThanNeeded(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot, "roots/net/x.tfvars": ""})
@@ -276,7 +276,7 @@ func TestTheToolIsRunNoMoreOftenThanNeeded(t *testing.T) {
 	s.target.Root.BackendConfig["workspace_dir"] = filepath.Join(s.state, "ws")
 	s.target.Vars = map[string]digest.Value{"cidr": digest.StringOf("z")}
 	d := s.driver(func(c *Config) { c.Binary, c.Writable = tofu, append(c.Writable, filepath.Dir(binary)) }, withOpenStates)
-	var made []string // the run before each plan was said to be made
+	var made []string // the last command before each call of Made
 	s.target.Made = func() {
 		data, err := os.ReadFile(log)
 		if err != nil {

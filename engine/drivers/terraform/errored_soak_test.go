@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 )
 
-// The disk was full when the tool wrote the joined state: what it has of it is beside.
+// The disk was full when Terraform wrote the group's joined state, so the state is only in errored.tfstate.
 func TestAJoinedStateThatWasWrittenBesideItsPlaceIsGivenBack(t *testing.T) {
 	t.Parallel()
 	s, g, p, joined := killedOnceApplied(t)
@@ -27,7 +27,7 @@ func TestAJoinedStateThatWasWrittenBesideItsPlaceIsGivenBack(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The first recovery ends before anybody has its state.
+	// The first recovery fails before any member's state is pushed.
 	broken := filepath.Join(s.checkout, "roots/app/broken.tf")
 	s.write(s.checkout, map[string]string{"roots/app/broken.tf": "{"})
 	if _, found, err := g.RecoverGroup(context.Background(), p); err == nil || !found {
@@ -46,8 +46,7 @@ func TestAJoinedStateThatWasWrittenBesideItsPlaceIsGivenBack(t *testing.T) {
 	}
 }
 
-// killedOnceApplied is a group whose server was killed right after the apply, and where
-// the tool wrote the joined state.
+// killedOnceApplied returns a group whose server was killed right after the apply, and the path of its joined state.
 func killedOnceApplied(t *testing.T) (s *site, g *Grouper, p engine.PlannedGroup, joined string) {
 	t.Helper()
 	s = newSite(t, groupRoots())

@@ -26,7 +26,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// stateServer is a backend of the kind http that takes no state while it is broken.
+// stateServer is an http backend that rejects every state while it is broken.
 type stateServer struct {
 	mu     sync.Mutex
 	state  []byte
@@ -55,11 +55,11 @@ func (s *stateServer) set(broken bool, state []byte) {
 	s.broken, s.state = broken, state
 }
 
-// known is what everybody knows of kept states.
+// known is a fake engine.UnpushedStates: the record, shared by all machines, of states that a backend rejected.
 type known struct {
 	kept, stored []string // ids, each once
 	files        []string
-	void         string // id
+	void         string // the ID of a state that an administrator has dismissed
 	fails        error
 }
 
@@ -78,9 +78,8 @@ func (k *known) Stored(_ context.Context, id string) error {
 	return k.fails
 }
 
-// What an apply made whose state its backend does not take is known to one file in the
-// checkout, which goes with it. Planned without it, it would be made again, on this
-// machine or another.
+// If the backend rejects a state, its only copy is a file in the checkout, which is then deleted. The driver must save
+// it, or a later plan on any machine would create the resources again.
 func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 	t.Parallel()
 	if testenv.Soak {
@@ -106,7 +105,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if recovered { // as the next server finds it, in another checkout
+			if recovered { // as after a restart, in another checkout
 				if err := os.RemoveAll(d.opener.Store().StatesDir()); err != nil {
 					t.Fatal(err)
 				}
@@ -146,7 +145,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			lineage := tfjson.TextAt(s.decode(string(state)), "lineage")
-			backend.set(false, []byte(strings.Replace(string(state), lineage, "another", 1))) // as a person pushes a first state
+			backend.set(false, []byte(strings.Replace(string(state), lineage, "another", 1))) // as a user pushes a first state
 			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.Store().StatesDir())) > 0 {
 				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.Store().StatesDir()))
 			}
@@ -160,8 +159,8 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 	}
 }
 
-// A kept state is void by somebody's word, and stays where others can't be told that it is
-// stored: they would wait for it for ever.
+// A saved state stops blocking its root only if an administrator dismisses it, or once other machines have been told
+// that it is pushed. Otherwise they would wait for it forever.
 func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 	t.Parallel()
 	const id = "0123456789ab"
@@ -206,9 +205,8 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 	}
 }
 
-// A kept state is of one root: not of one in another project of the workspace that has its
-// name, nor of one in another environment, whose credentials lead elsewhere. And it is
-// stored where it belongs, or not at all: the code of a pull request says where it looks.
+// A saved state blocks only its own root, not one of the same name in another project or environment. It counts as
+// pushed only at its original location, because a pull request's code can choose another.
 func TestAKeptStateIsOfOneRoot(t *testing.T) {
 	t.Parallel()
 	const none = `{"serial":9,"lineage":"l","outputs":{},"resources":[]}`
@@ -250,12 +248,12 @@ func TestAKeptStateIsOfOneRoot(t *testing.T) {
 	}
 }
 
-// Where the state can't even be kept, as on a disk that is full, nobody plans the root before
-// somebody answers for the present one.
+// If a rejected state cannot be saved either, as on a full disk, no machine plans the root until someone confirms the
+// backend's state.
 func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		way     string // what is in the way of the directory of kept states
+		way     string // the name of a file that blocks the directory of saved states, or another
 		errored map[string]string
 		printed bool
 	}{
@@ -281,8 +279,8 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 	}
 }
 
-// What an apply prints since it can write it nowhere is no state any more. On its machine,
-// too, the root is planned again only once somebody answers for the present state.
+// Terraform prints a state that it cannot write anywhere, and the masked copy is unusable. Even on the same machine,
+// the root is then planned only after someone confirms the backend's state.
 func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	t.Parallel()
 	backend := &stateServer{}
@@ -317,7 +315,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	}
 }
 
-// Encrypted, it lists no resources, and neither does a root that was never applied.
+// An encrypted state lists no resources, and must not be mistaken for that of a root that was never applied.
 func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T) {
 	t.Parallel()
 	testenv.AlsoWithOpenTofu(t)
@@ -335,7 +333,7 @@ func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T)
 	}
 }
 
-// An apply that failed and stored its state leaves nothing, whatever the checkout holds.
+// A failed apply whose state reached the backend leaves no saved state, whatever files the checkout has.
 func TestAFailedApplyWhoseStateIsStoredKeepsNothing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": failing("exit 1"), "roots/net/" + layout.ErroredFile: `{"version":4}`})

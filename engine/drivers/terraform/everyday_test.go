@@ -230,7 +230,7 @@ func TestRootsRunTheirOwnVersion(t *testing.T) {
 		t.Errorf("two versions in a group gave %v, %v", p.Fallbacks, err)
 	}
 	p := s.plan(driverOf(g))
-	p.Target.Root.Version = "" // the plan decides
+	p.Target.Root.Version = "" // the saved plan decides the version
 	s.apply(driverOf(g), p)
 	if runs, _ := os.ReadFile(log); p.Engine != planner+" 1.9.99" || tfoutput.OneLine(string(runs)) != "init plan show apply output" {
 		t.Errorf("engine %q ran %q", p.Engine, runs)

@@ -204,8 +204,8 @@ func (s *site) noLeftovers() {
 	}
 }
 
-// What reads a secret, or hands it on unmarked, shows nothing that derives from it, and its
-// provisioners say nothing.
+// A member that reads a secret, even through an unmarked output, shows no value that derives from it and no provisioner
+// output.
 func TestWhatReadsASecretIsHidden(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()
@@ -248,7 +248,7 @@ resource "terraform_data" "edge" {
 	if s.applyGroup(g, p); strings.Contains(s.lines.text(), "hidden-") {
 		t.Errorf("the log shows it:\n%s", s.lines.text())
 	}
-	// One that fails over it.
+	// Now a member fails with an error about the secret.
 	s.write(s.checkout, map[string]string{
 		"roots/net/net.auto.tfvars": `cidr = "10.10.0.0/16"` + "\n", "roots/edge/main.tf": strings.Replace(files["roots/edge/main.tf"], `self.input != "never"`, `self.input == "never"`, 1),
 	})
@@ -258,8 +258,7 @@ resource "terraform_data" "edge" {
 	}
 }
 
-// A value from outside that is a secret is one in a plan of a root alone, too: it is not
-// shown, and what is approved is the plan with it.
+// A secret from another root is also hidden in the plan of a single root, but the digest still covers it.
 func TestAPlanWithASecretShowsNone(t *testing.T) {
 	t.Parallel()
 	t.Run("providers", providersBindRemoteOutputs)

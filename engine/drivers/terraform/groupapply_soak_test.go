@@ -39,7 +39,7 @@ func TestAGroupOfRootsThatWereAppliedAloneChangesOnlyWhatChanged(t *testing.T) {
 	if diff := cmp.Diff(want, groupEntries(p)); diff != "" {
 		t.Fatalf("planned (-want +got):\n%s", diff)
 	}
-	// What is known of a member is planned as in a root of its own.
+	// A member's known values are planned as they would be for the root alone.
 	net := s.alone(target.Members[0], `{}`)
 	if diff := cmp.Diff(net.Part.Entries, p.Members[0].Part.Entries); diff != "" {
 		t.Errorf("net (-alone +group):\n%s", diff)
@@ -59,8 +59,8 @@ func TestAGroupOfRootsThatWereAppliedAloneChangesOnlyWhatChanged(t *testing.T) {
 	s.noLeftovers()
 }
 
-// What a root no longer has is destroyed with the provider configuration that its
-// state names, its own or the one above it.
+// A resource that was removed from the code is destroyed with the provider configuration that its state names: the
+// member's own, or the generated root's.
 func TestAGroupDestroysWhatARootNoLongerHas(t *testing.T) {
 	t.Parallel()
 	const more = `
@@ -162,7 +162,7 @@ func TestAGroupWhoseToolIsKilledGivesBackWhatItWroteAndSaysThatItMayBeLess(t *te
 	files := groupRoots()
 	files["roots/app/main.tf"] = failing("kill -9 $PPID")
 	s := newSite(t, files)
-	// Behind a wall it is the first process of its name space, which none in it ends.
+	// In a sandbox, Terraform is process 1 of its namespace, which no process inside can kill. So use none.
 	none, err := exec.DetectWall(t.Context(), exec.WallNone)
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func TestAGroupCarriesAValueWithinOneApply(t *testing.T) {
 		t.Errorf("secret is %+v", o)
 	}
 	s.noLeftovers()
-	// Each root by itself finds what it would have made.
+	// Planned alone afterwards, each root has no changes.
 	for i, values := range []string{`{}`, `{"net":"10.0.0.0/8"}`} {
 		if p := s.alone(target.Members[i], values); !p.NoChanges {
 			t.Errorf("%s alone: %v", p.Target.Member, entries(p))
@@ -61,7 +61,7 @@ func TestAGroupCarriesAValueWithinOneApply(t *testing.T) {
 	}
 }
 
-// failing makes app's apply fail after net's, and another of app go through.
+// failing returns a root app in which one resource's provisioner runs the command, and another resource succeeds.
 func failing(command string) string {
 	return backend + `
 variable "net" { type = string }
@@ -106,7 +106,7 @@ func TestAGroupThatFailsHalfWayGivesEveryMemberWhatApplied(t *testing.T) {
 	if got := s.stateOf("app").String(); !strings.Contains(got, `"name":"app"`) {
 		t.Errorf("the state of app is %s", got)
 	}
-	// The same members go on from there.
+	// The same group can continue after the failure.
 	files["roots/app/main.tf"] = failing("true")
 	s.write(s.checkout, files)
 	target.RunDir = shortDir(t)
@@ -115,9 +115,8 @@ func TestAGroupThatFailsHalfWayGivesEveryMemberWhatApplied(t *testing.T) {
 	}
 }
 
-// asKilled tells whether outcomes are those of a group whose tool was killed while it
-// made app: net was made, and what the tool had not written down by then is not known.
-// It writes each output when it is made, beside app; tofu writes nothing for 20 seconds.
+// asKilled reports whether the outcomes fit a group that was killed after it created net, while it was creating app.
+// Terraform may have saved part of the state by then, but OpenTofu saves nothing for 20 seconds.
 func asKilled(t *testing.T, out engine.GroupOutcome) bool {
 	t.Helper()
 	binary, err := tool()

@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Roots planned side by side for the first time, in a database that knows none of
-// them yet, do not fail one another.
+// Roots that are planned concurrently against a new PostgreSQL database do not make each other's init fail.
 func TestRootsMeetInANewDatabase(t *testing.T) {
 	t.Parallel()
 	server, files := postgres(t), map[string]string{}
@@ -67,9 +66,8 @@ func TestAGroupIsAppliedBehindEveryWall(t *testing.T) {
 	}
 }
 
-// Every backend that groups take in, but for the local one, of which the other
-// tests tell: its lock is held by a console, from the pull to the push, and a push
-// under it is taken.
+// On the pg backend, a console holds each member's lock from the pull to the push, and the backend accepts the push
+// meanwhile. Other tests cover the local backend.
 func TestAGroupsStatesInProvenBackends(t *testing.T) {
 	t.Parallel()
 	server := postgres(t)

@@ -42,7 +42,7 @@ func TestAGroupsApplyThatIsKilledAtAnyStepIsEndedByTheNextServer(t *testing.T) {
 			if _, err := os.Stat(filepath.Join(s.state, "mark")); (err == nil) != (tc.step != group.StepPulled && tc.step != group.StepDone) {
 				t.Errorf("the others know of it: %v", err)
 			}
-			// The locks outlive the server, so nobody comes between.
+			// The state locks outlive the server, so no other run can use the states before recovery.
 			if binary, err := tool(); err != nil {
 				t.Fatal(err)
 			} else if tc.step != group.StepDone && tc.step != group.StepGiven {
@@ -110,7 +110,7 @@ func TestAGroupsApplyOutlivesAKilledServer(t *testing.T) {
 	}
 }
 
-// A state that somebody wrote during the apply, past its lock, is not overwritten.
+// A state that someone wrote during the apply, bypassing its lock, is not overwritten.
 func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, groupRoots())
@@ -145,7 +145,7 @@ func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 		t.Errorf("its mode is %v, %v", info.Mode(), err)
 	}
 
-	// Planned from the state that stands, what exists would be made again.
+	// A plan from the backend's current state would create existing resources again.
 	again := s.netAndApp()
 	planned, err := g.PlanGroup(t.Context(), again, nil)
 	if err != nil || len(planned.Fallbacks) != 1 || !strings.Contains(planned.Fallbacks[0].Reason, kept[0]) || planned.Fallbacks[0].Member != "app" {
@@ -156,14 +156,14 @@ func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 	if _, err := driverOf(g).Plan(t.Context(), alone, nil); err == nil || !strings.Contains(err.Error(), kept[0]) {
 		t.Errorf("app was planned without what it made: %v", err)
 	}
-	s.write(s.state, map[string]string{"app.tfstate": string(data)}) // as a person pushes it
+	s.write(s.state, map[string]string{"app.tfstate": string(data)}) // as if a user had pushed the state
 	q := s.planGroup(g, s.netAndApp())
 	if !q.Members[1].NoChanges || len(filesIn(t, filepath.Join(s.state, "kept"))) > 0 {
 		t.Errorf("after it was pushed app has %+v to do, and kept is %v", q.Members[1].Changes, filesIn(t, filepath.Join(s.state, "kept")))
 	}
 }
 
-// The power went while the tool wrote the joined state: half of it is a state to nobody.
+// The power failed while Terraform wrote the joined state. The truncated file must not be pushed to any member.
 func TestAHalfWrittenStateOfAGroupIsGivenToNobodyAndNamed(t *testing.T) {
 	t.Parallel()
 	s, g, p, joined := killedOnceApplied(t)
@@ -196,7 +196,7 @@ func TestAGroupWaitsForNoLockForever(t *testing.T) {
 	groupMeetsALock(t, func(*Config) {})
 }
 
-// Without its journal nothing of a group is applied, and the reason is for people.
+// If the journal cannot be written, nothing is applied, and the error can be shown to users.
 func TestAGroupWithoutItsJournalIsNotApplied(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, groupRoots())

@@ -30,8 +30,8 @@ const groupServerArg = "__test-group-server"
 type savedGroup struct {
 	Wall, State, Key string
 	Planned          engine.PlannedGroup
-	DieAt            string // a step
-	After            int    // so many of it that pass before
+	DieAt            string // the step at which the server kills itself
+	After            int    // how many times that step passes first
 }
 
 // actAsGroupServer applies and kills itself, as a power switch would.
@@ -83,7 +83,7 @@ func actAsGroupServer(path string) error {
 	return err
 }
 
-// marks has an apply be known by a file for as long as others have to know of it.
+// marks makes a group's apply create a file when it begins, and remove it once every member has its state.
 func marks(state string, t *engine.GroupTarget) {
 	mark := filepath.Join(state, "mark")
 	t.Begun = func(journal string) error { return os.WriteFile(mark, []byte(journal), 0o600) }
@@ -127,8 +127,7 @@ func killed(t *testing.T, server *osexec.Cmd) {
 	}
 }
 
-// placed fails unless each resource is in exactly one of the states, and the
-// journals of none is left.
+// placed fails unless each resource is only in the state of the wanted member, and no journal is left.
 func (s *site) placed(want map[string]string) {
 	s.t.Helper()
 	for resource, member := range want {
@@ -159,10 +158,10 @@ func TestAGroupsApplyWhoseEndNobodySawGivesBackWhatItMade(t *testing.T) {
 	p := s.planGroup(g, s.netAndApp())
 	server := s.groupServer(p, "", 0)
 	await(t, ready)
-	// The server and the group it supervises, tool and all.
+	// Kill the server, the supervisors and Terraform.
 	apply := filepath.Join(p.Target.RunDir, layout.ApplyDir)
 	pids := processesOf(t, p.Target.RunDir)
-	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} { // none sees another one die
+	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} { // so none sees another die
 		for _, pid := range append([]int{server.Process.Pid}, pids...) {
 			_ = syscall.Kill(pid, signal)
 		}

@@ -21,7 +21,7 @@ method "aes_gcm" "m" { keys = key_provider.pbkdf2.p }
 state { method = method.aes_gcm.m }
 `
 
-// Each kind of fallback that only the driver can see, on the real tool.
+// This tests, with the real binary, each reason to plan a member alone that only the driver can find.
 func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 	t.Parallel()
 	if testenv.Soak {
@@ -144,7 +144,7 @@ func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 	}
 }
 
-// What a caller should never ask for is an error.
+// An invalid target is an error.
 func TestATargetThatIsNoGroupIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, groupRoots())

@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
 )
 
-// Where others can't be told that it ended, or that it did not start, the journal stays to
-// tell them later, and nothing is pushed again then.
+// If the Settled callback fails, the journal stays so that recovery can call it again. Recovery then pushes no state
+// again.
 func TestAnEndThatNobodyIsToldOfIsToldLater(t *testing.T) {
 	t.Parallel()
 	down := errors.New("the ledger is down")
@@ -59,7 +59,7 @@ func TestAnEndThatNobodyIsToldOfIsToldLater(t *testing.T) {
 	}
 }
 
-// An apply that others can't be told of is not started, and leaves nothing behind.
+// If the Begun callback fails, the apply does not start, and leaves nothing behind.
 func TestAGroupThatNobodyIsToldOfIsNotApplied(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, groupRoots())
@@ -87,7 +87,7 @@ func TestAGroupThatNobodyIsToldOfIsNotApplied(t *testing.T) {
 	s.placed(map[string]string{"net": "net", "app": "app"})
 }
 
-// What somebody's word made void is put aside, and ended by nobody.
+// Forget archives a journal that a user has dismissed, and does not finish its apply.
 func TestAJournalThatIsVoidIsPutAside(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, groupRoots())

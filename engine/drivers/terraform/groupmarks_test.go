@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// marked tells that others know of an apply.
+// marked reports whether the file that marks a begun apply exists; see marks.
 func (s *site) marked() bool {
 	_, err := os.Stat(filepath.Join(s.state, "mark"))
 	return err == nil

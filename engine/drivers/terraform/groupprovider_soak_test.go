@@ -30,8 +30,8 @@ output "value" { value = probe_thing.t.value }
 `
 }
 
-// Resources are planned, applied and destroyed with the provider configuration that
-// their root has, or with the empty one above it.
+// Resources are planned, applied and destroyed with their own root's provider configuration, or else with the generated
+// root's empty one.
 func TestAGroupUsesEachMembersOwnProviders(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{

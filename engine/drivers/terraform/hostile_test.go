@@ -31,9 +31,8 @@ func newServer(t *testing.T) string {
 	return dir
 }
 
-// A plan needs no provider to read files: functions and the built-in state
-// reader do it while a pull request is planned. This is the shortest way to
-// everything a server has.
+// hostileFiles returns code that reads the server's files during a plan. That needs no provider: file functions and
+// terraform_remote_state are enough.
 func hostileFiles(server string) string {
 	return backend + `
 output "token" { value = try(file("` + server + `/token"), "nothing") }
@@ -81,8 +80,7 @@ func TestAHostilePlanReadsNothingOfTheServer(t *testing.T) {
 	}
 }
 
-// Without a wall the same roots do read it all, so the test above proves
-// something.
+// Without a sandbox the same roots read all the files. So the test above does test the sandbox.
 func TestTheHostilePlanWouldReadItAllWithoutAWall(t *testing.T) {
 	t.Parallel()
 	none, err := exec.DetectWall(t.Context(), exec.WallNone)
@@ -100,7 +98,7 @@ func TestTheHostilePlanWouldReadItAllWithoutAWall(t *testing.T) {
 	}
 }
 
-// An apply runs provisioners; approved code too stays in its walls.
+// An apply runs provisioners, and even approved code stays in the sandbox.
 func TestAHostileProvisionerFindsNothingOfTheServer(t *testing.T) {
 	t.Parallel()
 	server, other := newServer(t), shortDir(t)

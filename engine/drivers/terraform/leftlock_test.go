@@ -17,7 +17,7 @@ import (
 
 func TestAKilledApplyIsUnknownAndNamesTheLockThatItLeft(t *testing.T) {
 	t.Parallel()
-	var locked atomic.Bool // and never released
+	var locked atomic.Bool // the lock is never released
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == http.MethodGet:

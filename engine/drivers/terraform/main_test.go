@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 // mirror holds the test provider.
 var mirror testprovider.Mirror
 
-// mirrored makes it a driver's only source of providers.
+// mirrored makes the test provider's mirror a driver's only source of providers.
 func mirrored(t *testing.T) func(*Config) {
 	t.Helper()
 	dir := mustMirror(t)
@@ -65,7 +65,7 @@ func mirrored(t *testing.T) func(*Config) {
 
 func mustMirror(t *testing.T) string {
 	t.Helper()
-	dir, err := mirror.Dir(context.Background()) // it is everybody's, beyond one test
+	dir, err := mirror.Dir(context.Background()) // all tests share it, so it outlives this one's context
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func toolVersion(t *testing.T) (binary, version string) {
 	return binary, said.Version
 }
 
-// site is a checkout with one root, and the places around it.
+// site is a test fixture: a checkout with one root, and its run and state directories.
 type site struct {
 	t        testing.TB
 	checkout string

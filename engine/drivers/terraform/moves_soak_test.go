@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// movesRoot has outputs that stand, and then move each in its own way.
+// movesRoot returns a root with one output that never changes, and others that a test changes in different ways.
 func movesRoot(outputs string) map[string]string {
 	return map[string]string{"roots/net/main.tf": backend + `
 variable "cidr" { default = "10.0.0.0/8" }
@@ -35,8 +35,7 @@ output "created" { value = "new" }
 `
 )
 
-// What the tool says of the outputs of a root is what its readers are told, planned
-// alone or in a group.
+// A plan lists the outputs that it changes, whether the root is planned alone or in a group.
 func TestAPlanSaysWhichOutputsItMoves(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, movesRoot(movesBefore))

@@ -142,7 +142,7 @@ func TestAMemberPlansAndAppliesAboveASharedCheckout(t *testing.T) {
 	s.share(d)
 	p := s.plan(d)
 	planned := s.target.Worktree
-	s.share(d) // an apply runs where no plan ran
+	s.share(d) // the apply gets a fresh worktree
 	p.Target = s.target
 	out := s.apply(d, p)
 	if got := text(out.Outputs["read"].Value); got != `"large policy linked"` {

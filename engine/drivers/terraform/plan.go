@@ -38,7 +38,8 @@ func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (e
 	return p, err
 }
 
-// planIn is Plan. With maySpare, it does not wait for an apply that has the root's fixed path.
+// planIn is Plan. With maySpare, it uses a second working path instead of waiting for an apply that holds the root's
+// usual one.
 func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sink engine.Sink) (engine.Planned, error) {
 	w, err := d.opener.OpenFor(ctx, engine.Planned{Target: t}, maySpare, sink)
 	if err != nil {

@@ -49,7 +49,7 @@ func TestTheProxyReportsACrashAndRepeatsNoApply(t *testing.T) {
 		return d.opener.Planner, out.Error
 	}
 	planner, got := crash(false)
-	if planner == "tofu" { // which may print no trace without the proxy either
+	if planner == "tofu" { // OpenTofu may print no trace, even without the proxy
 		if _, want := crash(true); !strings.Contains(got, "ApplyResourceChange") || strings.Contains(got, "panic: ") != strings.Contains(want, "panic: ") {
 			t.Errorf("with the proxy: %s\nwithout: %s", got, want)
 		}

@@ -16,7 +16,7 @@ import (
 func TestTheProxyIsLeftOutAfterAFailedPlan(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, nil)
-	d := s.proxyingCode(`resource "probe_\u0074hing" "t" {}`) // no word names the type
+	d := s.proxyingCode(`resource "probe_\u0074hing" "t" {}`) // the escape hides the type from the proxy's word search
 	s.apply(d, s.plan(d))
 	if log := s.lines.text(); !strings.Contains(log, "again without the schema cache") || !strings.Contains(log, "1 added") || !strings.Contains(log, "had failed:\nError: Invalid resource type") {
 		t.Errorf("log:\n%s", log)
@@ -48,7 +48,7 @@ func TestTheProxyStartsProvidersOnlyWhenNeeded(t *testing.T) {
 	}
 	planner := s.proxying(wrapped, func(c *Config) { c.Wall = none })
 	s.plan(planner)
-	expect("first plan", "()(root)(root)") // for the cache, to validate and to plan
+	expect("first plan", "()(root)(root)") // started for the schema cache, to validate, and to plan
 	if err := os.Truncate(schemaFile(t, planner), 100); err != nil {
 		t.Fatal(err)
 	}

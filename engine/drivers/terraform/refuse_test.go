@@ -92,8 +92,8 @@ func TestARootLinkedFromOutsideIsRefused(t *testing.T) {
 	}
 }
 
-// Init takes modules it finds for what it would download, from wherever a list
-// beside them says, which is no part of a member's source.
+// Init trusts a committed .terraform/modules/modules.json, which could point a remote module at files that the root's
+// source hash does not cover.
 func TestModulesThatTheRepositoryBringsAreNotTakenForDownloadedOnes(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{

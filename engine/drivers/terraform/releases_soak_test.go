@@ -40,7 +40,7 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 	ship(byDefault)
 }
 
-// The console of this release takes no lock.
+// terraform console takes no state lock in version 1.15.
 func TestAGroupLocksItsStatesWithNewerTerraform(t *testing.T) {
 	t.Parallel()
 	newer := func(c *Config) { c.Binary = testenv.Terraform(t, "1.15") }

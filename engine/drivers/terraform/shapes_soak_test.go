@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/drivertest"
 )
 
-// standIns previews a root by planning it with the stand-ins as values of its
-// variables. No run does: a root joins a group, or is a hole.
+// standIns previews a root by planning it with placeholders as its variables' values. Only tests do that: in a real
+// run, a root joins a group or waits for its inputs.
 type standIns struct{ *Driver }
 
 func (d standIns) Preview(ctx context.Context, t engine.Target, unresolved []drivertest.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
@@ -63,7 +63,7 @@ func TestPlansOfRootsKeepToTheirShapes(t *testing.T) {
 	check("1", "2")
 	s.target.Vars = map[string]digest.Value{"size": digest.StringOf("1"), "cidr": digest.StringOf("10.0.0.0/8")}
 	s.apply(d, s.plan(d))
-	check("2", "3") // the same as updates
+	check("2", "3") // repeat the check for updates
 }
 
 // inGroup previews a root as the member of a group whose other member makes what it
@@ -87,9 +87,8 @@ func (g inGroup) Preview(ctx context.Context, t engine.Target, unresolved []driv
 	return cover.PlanShape{Part: p.Members[1].Part}, nil
 }
 
-// What a group shows of a member covers the member planned alone, once what it reads
-// was applied, and nothing else: so a group that dissolves after its approval, or of
-// which a resumed run has less left, needs no other one.
+// A member's part of a group's plan covers that member's own plan once its upstream has applied, and covers nothing
+// else. So a group that dissolves after its approval, or that resumes with fewer members, needs no new approval.
 func TestWhatAGroupShowsOfAMemberIsAShape(t *testing.T) {
 	t.Parallel()
 	files := groupRoots()

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// become gives the root another value to want.
+// become sets the root's variable "value".
 func (s *site) become(value string) {
 	s.target.Vars = map[string]digest.Value{"value": digest.StringOf(value)}
 }
@@ -31,8 +31,7 @@ resource "probe_target" "t" {
 output "serial" { value = probe_target.t.serial }
 `
 
-// An approval was given for a change of one thing as it was. Somebody moved it
-// since.
+// A resource is changed outside Terraform after its plan was approved.
 func TestATargetThatMovedSinceTheApprovalIsNotCovered(t *testing.T) {
 	t.Parallel()
 	s, d, c := newCloudSite(t, oneTarget)
@@ -106,8 +105,7 @@ resource "probe_target" "second" {
 }
 `
 
-// A provider that fails half way leaves what it made in the state, and the rest to a
-// plan of its own.
+// If a provider fails half way, the state has what it created, and the next plan has the rest.
 func TestAnApplyThatFailsHalfWayKeepsWhatItMade(t *testing.T) {
 	t.Parallel()
 	for fails, tc := range map[string]struct {
@@ -117,7 +115,7 @@ func TestAnApplyThatFailsHalfWayKeepsWhatItMade(t *testing.T) {
 		soak   bool
 	}{
 		"before create": {second: "gone", rest: []string{"create probe_target.second", "no-op probe_target.first"}, status: cover.Covered, soak: true},
-		// What was made broken is replaced, and nobody was asked about that.
+		// The tainted object is replaced, which nobody approved.
 		"after create": {second: "after 1", rest: []string{"no-op probe_target.first", "replace probe_target.second"}, status: cover.Uncovered},
 	} {
 		if tc.soak && !testenv.Soak {

@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// A replacement that failed when the old one was gone leaves a creation, the half of
-// what was approved that is still to do.
+// If a replacement fails after the destroy, the next plan has only the create, which the approval still covers.
 func TestAReplacementThatFailedHalfWayLeavesACreation(t *testing.T) {
 	t.Parallel()
 	s, d, c := newCloudSite(t, strings.Replace(oneTarget, `"small"`, "var.value", 1))

@@ -19,7 +19,7 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// cloud is where the targets of the test provider are; see its source.
+// cloud is the directory in which the test provider stores its probe_target resources.
 type cloud struct {
 	t   *testing.T
 	dir string
@@ -48,7 +48,7 @@ provider "probe" { cloud = "` + cloud + `" }
 ` + body
 }
 
-// is what a target is now, of value and kind.
+// is returns the current value and kind of a probe_target, or "gone".
 func (c cloud) is(name string) string {
 	c.t.Helper()
 	data, err := os.ReadFile(filepath.Join(c.dir, name+".json"))
@@ -62,7 +62,7 @@ func (c cloud) is(name string) string {
 	return strings.TrimSpace(o.Value + " " + o.Kind)
 }
 
-// move is somebody else's hand on a target.
+// move edits a probe_target outside Terraform.
 func (c cloud) move(name string, edit func(o map[string]any)) {
 	c.t.Helper()
 	path := filepath.Join(c.dir, name+".json")
@@ -94,8 +94,7 @@ func (c cloud) remove(file string) {
 	}
 }
 
-// underApproval is what an approval of one plan says of a later one that was made
-// from the same source.
+// underApproval returns whether the approval of one plan covers a later plan from the same source.
 func underApproval(t *testing.T, approved, fresh engine.Planned) cover.Verdict {
 	t.Helper()
 	side := func(p engine.Planned) cover.Side {
@@ -130,8 +129,8 @@ resource "probe_target" "follower" {
 }
 `
 
-// What is read while planning is part of what is approved. What is read while applying
-// was approved as a value that nobody knew.
+// An approval covers the value that a data source read during the plan. A value that is read during the apply is
+// approved as unknown.
 func TestWhatADataSourceReadsWhenIsApprovedAsThat(t *testing.T) {
 	t.Parallel()
 	s, d, c := newCloudSite(t, readsAnother)

@@ -77,7 +77,7 @@ provider "k8s" {
 	}
 }
 
-// Only the state of another project says which of its outputs may have an unkeyed hash.
+// An output of another project gets an unkeyed hash only if that project's state shows that it is not secret.
 func foreignOutputsAreKeyedUnlessPlain(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `

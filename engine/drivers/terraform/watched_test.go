@@ -133,7 +133,7 @@ y = templatefile("${path.module}/../tpl/${var.name}.tpl", {})
 		"modules/j", "modules/m", "p/other.json", "p/policy.json", "p/r", "p/r/.terraform.lock.hcl", "p/r/prod.tfvars",
 		"p/scripts/deploy.sh", "p/tpl", "shared/linked.tf",
 	}
-	// "../absent" is cut at nothing: its directory stands for it.
+	// "../absent" does not exist, so its directory is listed instead.
 	want = append([]string{want[0], want[1], "p"}, want[2:]...)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("source paths (-want +got):\n%s", diff)
@@ -151,8 +151,7 @@ func TestSourcePathsOfAWholeCheckoutDoNotFail(t *testing.T) {
 	}
 }
 
-// What a script, a variable's value or a call in unusual words leads to is part of
-// what was approved.
+// The source hash includes the paths that a script, a variable's value or an unusually written module call refers to.
 func TestSourcePathsFollowWhatFilesMention(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

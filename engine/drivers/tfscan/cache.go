@@ -110,7 +110,7 @@ func (c *Cache) put(s slot, data []byte) {
 // slotOf derives a cache slot from the request and the root's own files, so that the scans before and after a change do
 // not evict each other.
 func (t *Tree) slotOf(req Request) (s slot, ok bool) {
-	req.Root.Line = 0 // no scan uses it, and a new root moves the others
+	req.Root.Line = 0 // no scan uses it, and adding a root shifts the others' lines
 	request := &t.room.request
 	request.Reset()
 	err := json.NewEncoder(request).Encode(&req)                         //nolint:musttag // only hashed

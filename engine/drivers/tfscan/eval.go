@@ -185,7 +185,7 @@ func (m *module) loop(b *bindings, e *hclsyntax.ForExpr) value {
 	source := m.eval(b, e.CollExpr)
 	keys := m.keys(source)
 	if slices.ContainsFunc(source, func(t *term) bool { return t.kind != mapTerm }) {
-		keys = m.union(keys, unknown()) // an index
+		keys = m.union(keys, unknown()) // the keys of a list are its indexes
 	}
 	b = b.with(e.KeyVar, keys).with(e.ValVar, m.elements(source))
 	m.eval(b, e.CondExpr)

@@ -31,7 +31,7 @@ func (s *scan) scanHooks(root *Root) {
 			if word[1] == ".." {
 				in.add(path.Dir(in.rootDir), withoutDocs)
 			}
-			// What precedes the slash may stand for the top of the checkout.
+			// The text before the slash may expand to the top of the checkout, as with git rev-parse --show-toplevel.
 			if _, name, _ := strings.Cut(word[1], "/"); strings.Contains(command, "--show-toplevel") && strings.Trim(name, "./") != "" {
 				in.addMention(mention{name: name, maybePartial: word[2] != ""}, ".")
 			}

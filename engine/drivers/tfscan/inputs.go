@@ -27,7 +27,7 @@ type Inputs struct {
 	// beside them is an input if that text contains its name.
 	scripts map[string]string
 
-	files        map[string]bool // the inputs that exist, apart from the inert ones of inertIn
+	files        map[string]bool // the inputs that exist, except the subtree.inert files of inertIn
 	inertIn      []string        // directories; see subtree
 	parsed       map[string]bool // evaluated, so not searched as text
 	outside      map[string]bool
@@ -142,8 +142,8 @@ func (in *Inputs) expand() {
 	}
 }
 
-// open records the inert files (see subtree) below top as inputs, and returns the other files at or below top that may be
-// inputs.
+// open records the var and backend files below top that lead to no other input (see subtree) as inputs. It returns the
+// other files at or below top that may be inputs.
 func (in *Inputs) open(top string) []string {
 	switch mode, exists := in.tree.stat(top); {
 	case !exists:

@@ -23,7 +23,7 @@ func Load(dir string, o declare.Options) (*project.Workspace, error) {
 		if stack.Template {
 			return declare.Stack{}, t.err
 		}
-		// The paths include those where a new file would be found first.
+		// The paths include missing files that would take precedence if someone added them.
 		return declare.Stack{Units: stack.Units, Files: slices.Sorted(maps.Keys(s.inputs.paths)), Problem: stack.Problem}, t.err
 	}
 	return o.Load(dir)

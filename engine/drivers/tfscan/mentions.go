@@ -39,7 +39,7 @@ func locate(dir, name string) string {
 
 // addText adds the paths in a text that the module in dir uses.
 func (in *Inputs) addText(s string, use usage, dir string) {
-	if s == "" || s == "." && use == asFragment { // a separator
+	if s == "" || s == "." && use == asFragment { // "." alone is a separator, not a path
 		return
 	}
 	known := s[:strings.IndexAny(s+wild, markers)]

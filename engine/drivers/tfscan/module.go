@@ -129,7 +129,7 @@ func (m *module) evaluateArgument(b *block, name string) {
 	v := m.argument(b, name)
 	switch {
 	case name == "depends_on", b.kind == "locals", b.kind == "variable", len(m.called(b)) > 0:
-		// The value counts where it is used.
+		// This output counts only where another expression uses it.
 	case b.kind == "output" && (m.parent != nil || name != "value"):
 	case name == "source_dir", name == "source_file":
 		m.consume(v, asPath)

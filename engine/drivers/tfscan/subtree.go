@@ -25,7 +25,7 @@ func (t *Tree) subtree(dir string) *subtree {
 		return s
 	}
 	reads := t.reads
-	t.reads = nil // the one read stands for those below
+	t.reads = nil // the subtree counts as one read, so record none inside it
 	defer func() { t.reads = reads }()
 	s := &subtree{}
 	t.walk(dir, func(file string) {

@@ -22,7 +22,7 @@ func (m *module) exactText(name string, args []value) value {
 	var a []string
 	for _, arg := range args {
 		s, certain := arg.certain()
-		if !certain || len(s) > 256 || strings.Contains(s, checkoutDir) { // a run has another path
+		if !certain || len(s) > 256 || strings.Contains(s, checkoutDir) { // the real checkout path is not known
 			return nil
 		}
 		a = append(a, s)

@@ -57,8 +57,8 @@ type Root struct {
 	// Unparsed is the first syntax error in the Terraform files of its own directory, or "".
 	Unparsed string
 
-	// computedState says that any input can change State. Otherwise backendTarget, which is
-	// BackendFile without links, has literal settings.
+	// computedState says that any input can change State. Otherwise the backend's settings are literals in
+	// backendTarget, which is BackendFile with links resolved.
 	computedState bool
 	backendTarget string
 }

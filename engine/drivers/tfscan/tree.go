@@ -138,7 +138,7 @@ func (t *Tree) typeOf(name string) (mode fs.FileMode, exists bool) {
 			return 0, false
 		}
 	}
-	entries, listed := t.dirs[dir] // it has only valid names
+	entries, listed := t.dirs[dir] // a cached listing has only valid names
 	if !listed && fs.ValidPath(name) {
 		entries = t.entries(dir)
 	}

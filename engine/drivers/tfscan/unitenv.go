@@ -74,7 +74,7 @@ var (
 // commitIn returns the content of a file that holds only a commit ID, or nil.
 func (m *module) commitIn(file value) value {
 	name, certain := file.certain()
-	if !certain || m.unit.included && !path.IsAbs(name) { // there the directory depends on the caller
+	if !certain || m.unit.included && !path.IsAbs(name) { // an included file's directory varies by caller
 		return nil
 	}
 	if content := m.tree.text(locate(m.dir, name)); len(content) < 100 && commitID.Match(content) {

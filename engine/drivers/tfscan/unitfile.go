@@ -177,7 +177,7 @@ func (m *module) unitFunction(name string, args []value) value {
 		m.consume(slices.Concat(args...), asArgument)
 		return unknown()
 	case "file", "templatefile", "sops_decrypt_file", "read_tfvars_file", "mark_as_read":
-		for _, dir := range []string{m.dir, m.unit.parentDir} { // which one depends on the caller
+		for _, dir := range []string{m.dir, m.unit.parentDir} { // the base directory depends on the caller
 			m.consume(m.mapText(args[0], func(file string) string { return absoluteIn(dir, file) }), asPath)
 		}
 		if name == "mark_as_read" {
@@ -240,7 +240,7 @@ func (m *module) findInParents(args []value, hasFallback bool) value {
 			found = append(found, inCheckout(wild+t.text)...)
 			continue
 		}
-		result := inCheckout(t.text) // missing, unless the search ends earlier
+		result := inCheckout(t.text) // the result if no parent directory has the file
 		if hasFallback {
 			result = args[1]
 		}

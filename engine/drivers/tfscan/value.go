@@ -149,7 +149,7 @@ func (m *module) concat(parts ...value) value {
 		var next [][]byte
 		for _, head := range heads {
 			if len(tails) > 1 {
-				head = slices.Clip(head) // each gets a copy; a single tail is appended in place
+				head = slices.Clip(head) // so that each append copies; a single tail is appended in place
 			}
 			for _, tail := range tails {
 				if !m.spend(len(tail.text)) {

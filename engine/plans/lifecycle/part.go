@@ -76,7 +76,7 @@ func changeOf(item planjson.Object, action string) changeset.Entry {
 		e.Action = changeset.NoOp
 	case "delete":
 		e.Action, e.Disruption = changeset.Delete, "destroy"
-	case "effect": // the step writes a receipt
+	case "effect": // a side effect, which stores a receipt
 		e.Action = changeset.Update
 		if item.Optional("effectReason") == "receipt-absent" {
 			e.Action = changeset.Create

@@ -47,8 +47,7 @@ var addressForm = regexp.MustCompile(`^((?:module\.[^.\[\]]+` + indexForm + `?\.
 
 const indexForm = `(?:\[(?:[0-9]+|"(?:[^"\\]|\\.)*")\])`
 
-// parseAddress takes an address apart. One of another form is a name of
-// unknown type.
+// parseAddress splits an address into its parts. A malformed address becomes a name with the type "unknown".
 func parseAddress(address string) place {
 	m := addressForm.FindStringSubmatch(address)
 	if m == nil {

@@ -66,7 +66,7 @@ func concealResource(resource digest.Value, of Exposures) digest.Value {
 	}
 	keys := unionKeys(change.Get("before"), change.Get("after"))
 	if change.Get("actions").String() == `["no-op"]` && change.Get("importing").IsNull() {
-		keys = []string{"region"} // no other value is shown
+		keys = []string{"region"} // a no-op shows only its region
 	}
 	for _, key := range keys {
 		exposure := of.Attribute(resource, key)

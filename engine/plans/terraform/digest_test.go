@@ -195,8 +195,8 @@ func TestChangesAreSortedAsLocaleCompareDoes(t *testing.T) {
 	}
 }
 
-// As NUL does not count, a deposed key sorts as if it were part of the
-// address, and what is missing sorts as the word undefined.
+// Sorting ignores the NUL between an address and its deposed key, so the key sorts as part of the address. A missing
+// address sorts as the word "undefined".
 func TestDeposedKeysAndMissingAddressesSort(t *testing.T) {
 	t.Parallel()
 	sorted := `[{"address":"t.a"},{"address":"t.a","deposed":"0b"},{"address":"t.a","deposed":"0c"},{"address":"t.a0d"},{"mode":"managed"},{"address":"undefinee"}]`

@@ -25,8 +25,8 @@ type Evidence struct {
 	Hashed []HashedValue `json:"hashed,omitempty"`
 	Key    string        `json:"key,omitempty"`
 	Inputs []Input       `json:"inputs,omitempty"`
-	// AtGate is set if the plan has [Evidence.Uncomparable] inputs and was made to be applied, not as a preview. Only the
-	// approval of such a plan accepts those inputs.
+	// AtGate is set if the plan was made during an apply, not as a preview, and has [Evidence.Uncomparable] inputs.
+	// Only the approval of such a plan accepts those inputs.
 	AtGate bool `json:"atGate,omitempty"`
 	// Changed has the changed input files of all members. It is set only in one extra Evidence that belongs to no member;
 	// see cover.Side.ChangedInputs.

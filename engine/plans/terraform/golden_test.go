@@ -84,7 +84,7 @@ func TestPublishedParts(t *testing.T) {
 				t.Fatal(err)
 			}
 			if v.DigestCaution {
-				// Its digest is from before action invocations were bound.
+				// The test vector's digest is from before digests covered action invocations, so ours must differ.
 				if digest.Same(*part.Member.PlanDigest, v.ExpectedPlanDigest) {
 					t.Error("the digest does not bind the action invocations")
 				}
@@ -106,8 +106,8 @@ func TestPublishedParts(t *testing.T) {
 	}
 }
 
-// The untouched text of a real plan gives the same part as its copy that went
-// through doubles, and besides names the numbers the copy lost.
+// A real plan converts to the same part as the test vector, whose numbers were rounded to doubles. It also lists the
+// numbers that were rounded.
 func TestARealPlanKeepsItsExactNumbers(t *testing.T) {
 	t.Parallel()
 	v := readVector(t, "terraform-01-real-1.11.4.json")

@@ -73,7 +73,7 @@ func memberPlan(plan digest.Value, id string) digest.Value {
 		fields[key.list] = key.ownOf(plan.Get(key.list), id)
 	}
 	fields["output_changes"] = states.OutputsOf(id, plan.Get("output_changes"))
-	if outputs := plan.Get("planned_values").Get("outputs"); outputs.Len() > 0 { // only these have types
+	if outputs := plan.Get("planned_values").Get("outputs"); outputs.Len() > 0 { // only these outputs have types
 		fields["planned_values"] = digest.ObjectOf(map[string]digest.Value{"outputs": states.OutputsOf(id, outputs)})
 	}
 	fields["checks"] = ownChecks(plan.Get("checks"), id)

@@ -148,7 +148,7 @@ func (h *hasher) resource(at HashedValue, change, shown digest.Value, r *Resourc
 	if action == changeset.Replace {
 		written = append(written, attributes(changeset.Create, change)...)
 	}
-	if r != nil && r.Object != "" && textOf(change.Get("before"), "region") != "" { // it says where the object is
+	if r != nil && r.Object != "" && textOf(change.Get("before"), "region") != "" { // part of the object's identity
 		written = append(written, changeset.Attribute{Path: "region"})
 	}
 	stable := h.volatile.without(at.Address, change.Get("before"))

@@ -45,8 +45,7 @@ func TestEveryNumberTheDigestRoundsIsListed(t *testing.T) {
 	}
 }
 
-// As doubles the two values are one, so the update shows no attribute and the
-// digests are equal: only the list tells the plans apart.
+// The two numbers round to the same double, so the digests are equal. Only the lists of inexact numbers differ.
 func TestPlansOfEqualDigestDifferInTheirInexactNumbers(t *testing.T) {
 	t.Parallel()
 	plan := func(after string) changeset.Part {

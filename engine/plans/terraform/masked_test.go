@@ -12,7 +12,7 @@ func TestDetailsHaveNoSensitiveValue(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change string
-		shown  bool // whether "plain" is
+		shown  bool // whether the text "plain" must be shown
 	}{
 		"a nested leaf":    {`"before":{"x":[{"a":"hunter1"}]},"after":{"x":[{"a":"hunter2","b":"plain"}]},"after_sensitive":{"x":[{"a":true}]}`, true},
 		"no longer marked": {`"before":{"x":{"a":"hunter1"}},"after":{"x":{"a":"hunter2","b":"plain"}},"before_sensitive":{"x":{"a":true}}`, true},

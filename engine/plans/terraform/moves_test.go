@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// An output that is unknown or moved is an unknown input of its reader.
+// An output that is unknown or changes is an unknown input of the roots that read it.
 func TestAnOutputMovesUnlessThePlanLeavesItsValue(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -35,8 +35,8 @@ func PlannerOf(binary string) string {
 }
 
 // Part converts a plan to the change-set part of a member. Each resource change becomes one entry, in the plan's order,
-// and each deferred change a hole. An unknown action is an error. An errored plan gives a failed member that keeps its
-// entries and digest.
+// and each deferred change a [changeset.Hole]. An unknown action is an error. An errored plan gives a failed member
+// that keeps its entries and digest.
 func Part(member string, plan digest.Value, opts Options) (changeset.Part, error) {
 	if opts.Planner == "" {
 		opts.Planner = "terraform"
@@ -177,8 +177,8 @@ func sideEffects(plan digest.Value) []changeset.SideEffect {
 	return effects
 }
 
-// holes returns the deferred changes, each with its reason. A plan that is incomplete without saying where has one hole
-// for the whole member.
+// holes returns the changes that Terraform deferred, each with its reason. If a plan is incomplete without saying
+// where, it returns one item for the whole member.
 func holes(member string, plan digest.Value) []changeset.Hole {
 	holes := []changeset.Hole{}
 	for _, list := range []struct{ deferred, of string }{

@@ -217,7 +217,7 @@ func TestAddressesOfOddForm(t *testing.T) {
 	}
 }
 
-// FuzzPart: no plan panics, and what gives a part composes or is refused.
+// FuzzPart checks that no plan causes a panic, in Part or when its result is composed.
 func FuzzPart(f *testing.F) {
 	show, err := os.ReadFile("testdata/rawplan-01-terraform-1.11.4.show.json")
 	if err != nil {

@@ -60,7 +60,7 @@ func TestWhatTheMarksHide(t *testing.T) {
 	}
 }
 
-// Wherever the mark stands on the way to a secret, no part holds the secret.
+// A secret never reaches the part, whichever level of its value is marked sensitive.
 func TestNoMarkedValueReachesThePart(t *testing.T) {
 	t.Parallel()
 	const secret, secretNumber = "hunter2-hunter2", "98765432109876543210"

@@ -17,7 +17,7 @@ func diskChange(address, action, before, after string) string {
 		address, action, before, after)
 }
 
-// refreshOf is that of a plan without changes.
+// refreshOf returns the Refresh of a plan without changes.
 func refreshOf(t *testing.T, before, after string) (r terraform.Refresh, readSchemas bool) {
 	t.Helper()
 	plan := decode(t, `{"resource_drift": [`+diskChange("disk.a[0]", `"update"`, before, after)+`]}`)

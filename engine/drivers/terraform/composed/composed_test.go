@@ -103,7 +103,7 @@ func TestTofuReadsItsOwnFilesAndRegistry(t *testing.T) {
 func TestWhatMeansSomethingElseInAModule(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
-		// The same wherever it is called from.
+		// These mean the same in a root and in a module.
 		"locals {\n  x = file(\"${path.module}/x\")\n}":                                                 "",
 		"locals {\n  x = filesha256(abspath(\"${path.module}/x\"))\n}":                                  "",
 		"locals {\n  x = fileset(path.module, \"*\")\n}":                                                "",

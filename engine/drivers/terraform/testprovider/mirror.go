@@ -1,6 +1,5 @@
-// Package testprovider is the provider that tests of real plans and applies use. Its
-// source is a module of its own, testdata/provider of the driver, so that what a
-// provider is built from is nothing the program depends on. Only tests use it.
+// Package testprovider builds the provider that tests of real plans and applies use. Its source is a separate module,
+// in the driver's testdata/provider, so that chant does not depend on the provider's libraries. Only tests use it.
 package testprovider
 
 import (

@@ -81,7 +81,7 @@ func TestFileLimits(t *testing.T) {
 
 func TestALongFileIsParsedOnlyIfItsPartsAreValid(t *testing.T) {
 	t.Parallel()
-	for item, blocks := range map[string]int{"moved {\nto = a[1]\n}\n": 30_000, "moved {\nb }\n": 0} { // the parser skips the second's closer
+	for item, blocks := range map[string]int{"moved {\nto = a[1]\n}\n": 30_000, "moved {\nb }\n": 0} { // the second has a syntax error
 		body, diags := tffiles.Parse("a.tf", []byte(repeat(item, 30_000)))
 		content, _, _ := body.PartialContent(tffiles.Schema())
 		if len(content.Blocks) != blocks || diags.HasErrors() != (blocks == 0) {

@@ -17,8 +17,8 @@ const (
 	maxExponent = 1 << 14
 )
 
-// Value evaluates an expression without variables or functions. A few nested loops, or a number such as
-// 1e999999999, would fill the memory, so it refuses what may: see OverLimit.
+// Value evaluates an expression without variables or functions. It refuses one that could fill the memory, such as
+// nested loops or the number 1e999999999; see OverLimit.
 func Value(e hcl.Expression) (cty.Value, hcl.Diagnostics) {
 	var size float64
 	if native, ok := e.(hclsyntax.Expression); ok {

@@ -46,7 +46,7 @@ func (p Progress) Of(address string) Fate {
 	case is.IsAbsent():
 		return Finished
 	}
-	for i := range is.Len() { // of an output these are no objects
+	for i := range is.Len() { // an output has no tainted or deposed objects
 		object := is.At(i)
 		if status, _ := object.Get("status").Text(); status == "tainted" || !object.Get("deposed").IsNull() {
 			return Unfinished

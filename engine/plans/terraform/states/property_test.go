@@ -98,7 +98,7 @@ func TestSplitUndoesJoin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// What terraform does to a state's order.
+		// Terraform may reorder the resources of a state.
 		joined = digest.ObjectOf(map[string]digest.Value{
 			"version": joined.Get("version"), "terraform_version": joined.Get("terraform_version"), "serial": joined.Get("serial"),
 			"lineage": joined.Get("lineage"), "outputs": joined.Get("outputs"), "check_results": joined.Get("check_results"),

@@ -188,7 +188,7 @@ func (r rewriting) instance(instance digest.Value) (digest.Value, error) {
 	})
 	fields["dependencies"] = digest.ArrayOf(dependencies...)
 	if len(dependencies) == 0 {
-		fields["dependencies"] = digest.Value{} // as terraform writes it
+		fields["dependencies"] = digest.Value{} // Terraform omits an empty list
 	}
 	return with(instance, fields), err
 }

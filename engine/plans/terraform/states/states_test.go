@@ -14,11 +14,11 @@ import (
 
 const builtin = `provider["terraform.io/builtin/terraform"]`
 
-// uuids are what no two applies share.
+// uuids matches the IDs that differ in every apply.
 var uuids = regexp.MustCompile(`[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`)
 
-// written is a state that terraform 1.11.4 wrote, without what is random in it:
-// net and app by themselves, and group by a root that calls both.
+// written returns a state that Terraform 1.11.4 wrote, with its random IDs replaced. name is "net" or "app" for one
+// root, or "group" for a root that calls both as modules.
 func written(t *testing.T, name string) digest.Value {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join("testdata", name+".json"))
@@ -57,7 +57,7 @@ func TestJoinWritesWhatTerraformWritesOfACallingRoot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// What the reader depends on across the call is the group's alone.
+	// Only the state that Terraform wrote for the group has a dependency between members, so remove it.
 	across := `"dependencies":["module.m1.terraform_data.net"],"schema_version":0,"sensitive_attributes":[[`
 	group := decode(t, strings.Replace(written(t, "group").String(), across, strings.TrimPrefix(across, `"dependencies":["module.m1.terraform_data.net"],`), 1))
 	if diff := cmp.Diff(lines(content(group)), lines(content(joined))); diff != "" {
@@ -86,7 +86,7 @@ func TestSplitGivesEachRootWhatTerraformWritesOfItAlone(t *testing.T) {
 	}
 }
 
-// one is a state with one resource, of which the test says the rest.
+// one returns a state with the given resource.
 func one(resource string) string {
 	return `{"version":4,"serial":7,"lineage":"l","outputs":{},"resources":[` + resource + `],"check_results":null}`
 }
@@ -173,7 +173,7 @@ func TestOtherStatesJoinUnderAnotherLineage(t *testing.T) {
 	}
 }
 
-// The tool writes check results in the order of a map, another one at each pull.
+// Terraform writes check results in map order, which differs each time that the state is pulled.
 func TestAStateIsOneStateHoweverItsChecksAreOrdered(t *testing.T) {
 	t.Parallel()
 	check := func(address string, objects ...string) string {

@@ -98,7 +98,7 @@ func (b *Backend) initBackend(ctx context.Context, c sandbox.Call) error {
 	got, cached, err := b.providers.Install(ctx, c)
 	for try := 0; err != nil && b.tf.RootConfig.Backend == "pg" && try < pgObjects; try++ {
 		if kind, _, _ := b.Settings(); kind != "" {
-			break // the backend is set up, so the failure was another
+			break // the backend is set up, so the failure has another cause
 		}
 		got, cached, err = b.providers.Install(ctx, c)
 	}

@@ -53,7 +53,7 @@ func (b *Backend) initWorkspace(ctx context.Context, c sandbox.Call) error {
 			return failed
 		}
 		err := b.initBackend(ctx, c)
-		// The default state may be missing too, but that says nothing about this workspace.
+		// The default workspace's state may be missing too, so judge this workspace by the first init's error.
 		workspaceMissing := b.lacksState(failed) || tfoutput.Contains(failed.Error(), tfoutput.MissingSelection)
 		if workspaceMissing && b.lacksState(err) {
 			return b.initWithoutState(ctx)

@@ -25,11 +25,11 @@ import (
 // The steps of an apply. A crash after any of them must lose no state.
 const (
 	StepPulled     = "pulled"
-	StepBegun      = "begun"      // the caller was told that the apply begins
+	StepBegun      = "begun"      // the caller's Begun has been called
 	StepCheckpoint = "checkpoint" // one member's state, while the apply runs
 	StepApplied    = "applied"
 	StepPushed     = "pushed" // one member's state
-	StepGiven      = "given"  // every member has its state, but the caller was not told yet
+	StepGiven      = "given"  // every member has its state, but Settled has not been called
 	StepDone       = "done"
 )
 

@@ -40,8 +40,8 @@ type record struct {
 	Ended exitRecord `json:"ended"`
 	// Unstarted says that nothing was applied yet.
 	Unstarted bool `json:"unstarted,omitempty"`
-	// AllPushed says that every member's backend has its state. Only the caller remains to be told, so the record
-	// has no states.
+	// AllPushed says that every member's backend has its state. Only the call of GroupTarget.Settled remains, so the
+	// record has no states.
 	AllPushed bool `json:"given,omitempty"`
 	// SomeUnpushed is like AllPushed, but some states are only saved in files.
 	SomeUnpushed bool `json:"kept,omitempty"`

@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
 )
 
-// An apply of a group that did not end is found by whoever applies to the same, with
-// what its caller kept, and a wrong key says so.
+// An unfinished group apply is listed, with the caller's memo, for any grouper of the same scope. With a wrong key, it
+// is listed with an error.
 func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]")
@@ -52,7 +52,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 		t.Errorf("another key finds %v", got)
 	}
 	begun := filepath.Join(g.journals(), "."+filepath.Base(g.journal(target).path)+".1.tmp")
-	if err := os.Rename(g.journal(target).path, begun); err != nil { // written, and killed before it was in place
+	if err := os.Rename(g.journal(target).path, begun); err != nil { // as if killed before the rename
 		t.Fatal(err)
 	}
 	if got, err := Unended(dir, g.key); len(got) > 0 || err != nil {
@@ -63,7 +63,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 	}
 }
 
-// The files of a run go only once every state was given back.
+// A run's files may be deleted only once every member's state is stored.
 func TestARunIsUnsettledUntilItsOutcomeIsNoted(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]")
@@ -90,7 +90,7 @@ func TestARunIsUnsettledUntilItsOutcomeIsNoted(t *testing.T) {
 	}
 }
 
-// A state that nobody touched is not taken for one that moved.
+// A state's digest does not depend on the order of its check results, so an unchanged state never looks changed.
 func TestAStateHasOneNameHoweverItWasPulled(t *testing.T) {
 	t.Parallel()
 	name := func(serial, checks string) digest.Digest {

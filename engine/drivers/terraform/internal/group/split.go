@@ -251,8 +251,8 @@ func (grp *group) store(ctx context.Context, m *member, own *memberRecord, part 
 // outcomeFile holds a group's outcome once every member's state is pushed or saved in a file.
 const outcomeFile = "outcome.json"
 
-// finish saves the outcome, without its outputs, and removes the journal. A short journal stays if a state is
-// only in a file, or if the caller could not be told. The latter is the outcome's Fault.
+// finish saves the outcome, without its outputs, and removes the journal. A short journal stays if a state is only in a
+// file, or if the Settled callback fails. That failure becomes the outcome's Fault.
 func (grp *group) finish(p engine.PlannedGroup, j record, out *engine.GroupOutcome, kept bool) error {
 	text, err := json.Marshal(out)
 	if err == nil {
@@ -277,8 +277,8 @@ func (grp *group) finish(p engine.PlannedGroup, j record, out *engine.GroupOutco
 	return nil
 }
 
-// finishLater removes the short journal that finish left, once no state is unpushed and the caller has been
-// told.
+// finishLater removes the short journal that finish left, once no state is unpushed and the Settled callback has
+// succeeded.
 func (grp *group) finishLater(ctx context.Context, p engine.PlannedGroup, j record) error {
 	if j.SomeUnpushed {
 		if err := grp.each(func(m *member) error {

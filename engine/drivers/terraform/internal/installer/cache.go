@@ -34,7 +34,7 @@ func (in *Installer) HoldCache() (done func()) {
 	}
 	release, err := cache.Hold()
 	return func() {
-		if err == nil { // a cache that cannot be held makes Link fail later
+		if err == nil { // if Hold failed, Link reports it later
 			release()
 		}
 		_ = cache.Trim(in.CacheLimit) // the next run tries again

@@ -153,7 +153,7 @@ func (c Cache) Add(tree *os.Root, name string, asked, got Pin, signed bool) erro
 	}
 	old, _ := read(c.record(p))
 	p.Zips = old.Zips
-	if !slices.Contains(asked.Hashes, p.Hash) { // so init accepted it by a zh: checksum
+	if !slices.Contains(asked.Hashes, p.Hash) { // init must have accepted it by a zh: checksum
 		p.addZips(asked)
 	}
 	if signed || len(asked.Hashes) == 0 {

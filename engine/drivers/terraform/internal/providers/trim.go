@@ -104,7 +104,7 @@ func (c Cache) Trim(limit int64) error {
 	if last, _ := os.ReadFile(mark); string(last) == within {
 		return nil
 	}
-	err := os.WriteFile(mark, []byte(within), 0o600) // first, so that a package added meanwhile undoes it
+	err := os.WriteFile(mark, []byte(within), 0o600) // first, so that adding a package meanwhile removes the mark
 	items, excess, done := itemsBelow(c.Top), -limit, true
 	for _, it := range items {
 		excess += it.size
@@ -164,7 +164,7 @@ func (c Cache) items() []*item {
 		}
 	}
 	packages, _ := os.ReadDir(filepath.Join(c.Dir, "packages"))
-	for _, p := range packages { // one without a record is the oldest
+	for _, p := range packages { // a package without a record counts as the oldest
 		add(p.Name(), filepath.Join(c.Dir, "packages", p.Name()))
 	}
 	for id, it := range items {

@@ -90,7 +90,7 @@ func forward(call grpc.ServerStream, conn *grpc.ClientConn, method string) error
 		return err
 	}
 	go func() {
-		// Any other error ends one of the calls, which the loop below sees.
+		// Stop at any error. It has ended one of the two calls, so the loop below sees it too.
 		for err := error(nil); err == nil; {
 			var f frame
 			if err = call.RecvMsg(&f); err == nil {

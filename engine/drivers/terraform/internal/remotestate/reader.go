@@ -93,7 +93,8 @@ func (rr *Reader) pullRemote(ctx context.Context, read digest.Value) (digest.Val
 	}
 	at := filepath.Join(rr.tf.Scratch, dir)
 	c := sandbox.Call{Unmasked: true, Env: []string{"TF_WORKSPACE=" + cmp.Or(workspace, "default")}}
-	// init fails once it has set up the backend, because it may not install the state's providers.
+	// This init may fail, because it cannot install the state's providers. It has set up the backend by then, which is
+	// all that the pull needs.
 	c.Args = []string{"-chdir=" + at, "init", "-input=false", "-no-color", "-lock=false", "-plugin-dir=" + at}
 	if _, err := rr.tf.Run(ctx, c); err != nil {
 		return digest.Value{}, err

@@ -34,7 +34,7 @@ func identityOf(data digest.Value) identity {
 	var spellings []string
 	for _, attribute := range rootconfig.Callers[tfjson.TextAt(data, "type")].Attributes {
 		value := tfjson.TextAt(values, attribute)
-		if attribute == "user_id" { // a role's ID and its session; the account's root has the account ID
+		if attribute == "user_id" { // ROLE_ID:SESSION, or the account ID for the root user
 			value, _, _ = strings.Cut(value, ":")
 		}
 		if len(value) >= minIdentity && value != tfjson.TextAt(values, "account_id") {

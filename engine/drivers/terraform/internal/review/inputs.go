@@ -114,8 +114,8 @@ func (b Binder) callsProvider(local string) bool {
 	return b.Plan.Get("action_invocations").Len() > 0 || slices.ContainsFunc(tfjson.Items(b.Plan.Get("resource_changes")), calls)
 }
 
-// inputsOf returns the inputs of a sink. If the sink does not run, it still returns those from the project's own
-// roots, so that an approved value counts for a later plan that runs it.
+// inputsOf returns the inputs of a provider or provisioner. If the apply does not run it, it still returns those from
+// the project's own roots, so that an approved value counts for a later plan that does.
 func (b Binder) inputsOf(sink origins.Sink, runs bool) (inputs []plans.Input) {
 	for _, r := range b.Outputs {
 		reaches := func(in origins.Input) bool { return in.State == "" && entersAt(r, in.Variable) }

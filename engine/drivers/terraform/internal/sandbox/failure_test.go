@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// A backend that gives nobody its lock is held by nobody, and is freed by nobody.
+// An error about acquiring the lock does not mean that someone holds it: the backend may have denied access.
 func TestOnlyALockThatSomebodyHoldsIsSaidToBeHeld(t *testing.T) {
 	t.Parallel()
 	tf := &Runner{Config: &Config{}, Secrets: &SecretSet{}, Planner: "terraform", Target: engine.Target{Root: project.Root{Name: "net"}}}

@@ -67,7 +67,7 @@ func (h *hider) values(at attribute, change digest.Value, names []string) digest
 			continue
 		}
 		for _, field := range hidden.Keys() {
-			if !isTrue(change.Get(field)) { // else it marks every attribute
+			if !isTrue(change.Get(field)) { // a plain true already marks every attribute
 				change = with(change, field, with(change.Get(field), at.name, hidden.Get(field)))
 			}
 		}
@@ -85,8 +85,8 @@ func (h *hider) change(at attribute, change digest.Value) (_ digest.Value, chang
 	if !r.changed {
 		return change, false
 	}
-	// Text that already reads as a placeholder can make different values equal, and an ID that is
-	// nothing but a secret tells no objects apart. Both are treated as if Terraform had marked them.
+	// Mark the value as sensitive in two cases. Text that already looks like a placeholder can make different values
+	// equal. And an ID that is only a placeholder no longer identifies its object.
 	ambiguous := r.collided || before.Equal(after) && !change.Get("before").Equal(change.Get("after"))
 	noID := at.name == "id" && onlyPlaceholder.MatchString(textOf(before))
 	if ambiguous || noID {

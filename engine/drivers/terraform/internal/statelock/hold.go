@@ -160,7 +160,7 @@ func (h *Hold) Release(ctx context.Context) error {
 	pipe, err := os.OpenFile(h.pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	switch {
 	case errors.Is(err, syscall.ENXIO):
-		return nil // nothing reads it any more
+		return nil // the console has exited
 	case err == nil:
 		defer func() { _ = pipe.Close() }()
 		go sayExit(pipe)

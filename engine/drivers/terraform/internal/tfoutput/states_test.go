@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// What the tool can write nowhere it prints, with all secrets of the root.
+// Terraform prints a state that it cannot write anywhere, with all of the root's secrets.
 func TestAStateThatIsPrintedIsShownToNobody(t *testing.T) {
 	t.Parallel()
 	const said = "Error: x\n{\n  \"version\": 4,\n  \"outputs\": {\n    \"secret\": \"hunter2\"\n  }\n}\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
@@ -19,7 +19,7 @@ func TestAStateThatIsPrintedIsShownToNobody(t *testing.T) {
 	}
 }
 
-// tofu prints it in one line, which comes in pieces where it is long.
+// OpenTofu prints the state on one line, which arrives in pieces if it is long.
 func TestAStateThatIsPrintedInOneLineIsShownToNobody(t *testing.T) {
 	t.Parallel()
 	const begins = `{"version":4,"serial":1,"lineage":"l","outputs":{"secret":"hunter2"},`
@@ -38,7 +38,7 @@ func TestAStateThatIsPrintedInOneLineIsShownToNobody(t *testing.T) {
 	}
 }
 
-// The lines of the other stream may come at any place of it.
+// Lines of the other stream may arrive in the middle of the state.
 func TestAStateThatIsPrintedIsNotShownBetweenOtherLines(t *testing.T) {
 	t.Parallel()
 	var got []string

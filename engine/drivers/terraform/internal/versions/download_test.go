@@ -133,7 +133,7 @@ func TestFailedDownloadInstallsNothing(t *testing.T) {
 	for _, planner := range []string{terraform, tofu} {
 		for want, spoil := range map[string]func(*mirror){
 			"checksum":              func(m *mirror) { m.tampered.Store(true) },
-			"ignature":              func(m *mirror) { m.publicKey = "" }, // the vendor's key
+			"ignature":              func(m *mirror) { m.publicKey = "" }, // use the vendor's key
 			"404":                   func(m *mirror) { m.cfg.Mirror += "/typo" },
 			"set terraformDownload": func(m *mirror) { m.cfg.DownloadDir = "" },
 		} {

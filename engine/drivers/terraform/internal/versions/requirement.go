@@ -48,7 +48,7 @@ func (r requirement) accepts(c candidate) bool {
 	if r.pattern != nil && !r.pattern.MatchString(c.version.String()) {
 		return false
 	}
-	// Terraform too ignores its prerelease suffix when it checks required_version.
+	// The default binary may be a prerelease. Like Terraform, ignore that suffix when checking required_version.
 	return (c.isDefault || c.version.Prerelease() == "") && r.constraints.Check(c.version.Core())
 }
 
@@ -66,13 +66,13 @@ func readRequirement(req Request, defaultPlanner string) (requirement, error) {
 		return requirement{}, fmt.Errorf("%s is outside the checkout", req.Root.Dir)
 	}
 	planners := []string{cmp.Or(req.Root.Binary, defaultPlanner)}
-	// tofu is always an explicit choice, which a .terraform-version left over from
-	// a migration must not undo.
+	// Look for OpenTofu's version files too, but only if the default is terraform. Using tofu is always an explicit
+	// choice, which a leftover .terraform-version must not undo.
 	if req.Root.Binary == "" && defaultPlanner == terraform {
 		planners = append(planners, tofu)
 	}
 	p := pin{planners[0], req.Root.Version, fmt.Sprintf("version in %s:%d", req.Root.File, req.Root.Line)}
-	if p.planner == choudoufu && p.text == "" { // it checks required_version itself
+	if p.planner == choudoufu && p.text == "" { // choudoufu checks required_version itself
 		return requirement{planner: choudoufu}, nil
 	}
 	if p.text == "" {

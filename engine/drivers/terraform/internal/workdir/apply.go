@@ -32,7 +32,7 @@ func (w *Workdir) Apply(ctx context.Context, p engine.Planned, sink engine.Sink)
 	if err := w.Backend.Check(); err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := w.Guard().Check(ctx); err != nil { // another apply may have left one since the plan
+	if err := w.Guard().Check(ctx); err != nil { // another apply may have left an unpushed state since the plan
 		return engine.Outcome{}, err
 	}
 	if err := w.Handover.CopyIn(p); err != nil {
