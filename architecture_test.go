@@ -86,7 +86,7 @@ func packages(t *testing.T) []goPackage {
 // room is the packages of one folder, which have one place in the order of imports.
 type room string
 
-// The five in the middle never import one another.
+// The five folders between app and engine never import one another.
 const (
 	cmdRoom      room = "cmd"
 	appRoom      room = "app"
@@ -132,7 +132,7 @@ func TestImportsGoOneWay(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {
 		if !ours(p.ImportPath) {
-			continue // this package
+			continue // the root package, which has only these tests
 		}
 		from, err := roomOf(p.ImportPath)
 		if err != nil {
@@ -177,7 +177,7 @@ func TestInternalPackagesFormLayers(t *testing.T) {
 			continue
 		}
 		if strings.HasPrefix(p.ImportPath, module+"/app/internal/server/httpd") {
-			from = slices.Index(layers, "install") // it serves the pages of onboarding
+			from = slices.Index(layers, "install") // httpd serves the pages of install
 		}
 		for _, path := range p.Imports {
 			if to, internal := layerOf(path); internal && to > from {
@@ -200,7 +200,7 @@ var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick"
 // pureLibraries are the modules of others that do no I/O, and that decisions may use.
 var pureLibraries = []string{"golang.org/x/text", "golang.org/x/mod/semver"}
 
-// mergeStatus is as pure as engine. It is outside it because it uses the words of notes.
+// mergeStatus is as pure as engine. It is outside engine because it imports comments/note for its wording.
 const mergeStatus = module + "/app/internal/mergestatus"
 
 func inEngine(path string) bool {
@@ -288,7 +288,8 @@ func TestOnlyTheAdapterOfAForgeImportsItsClient(t *testing.T) {
 	}
 }
 
-// Every other package gets these records from repository, as a rootstate.Env. custody decides what repository sees.
+// Every other package gets the roots' ledger records from package repository, as a rootstate.Env. Package custody
+// filters what repository sees.
 func TestFewPackagesOpenTheRecordsOfRoots(t *testing.T) {
 	t.Parallel()
 	opens := regexp.MustCompile(`record\.((GreenApply|Attempt|Base|Holds|States)Path|Parse(Apply|Attempt|Base|FirstRoots|Holds|States))\b`)
@@ -380,8 +381,8 @@ func TestPackagesKeepNoState(t *testing.T) {
 		files := token.NewFileSet()
 		var parsed []*ast.File
 		for _, name := range p.GoFiles {
-			// The resolution of names inside one file, deprecated for what it does
-			// not know of other packages, is all that is wanted here.
+			// The parser's name resolution is deprecated because it works only within one file, which is all that this
+			// needs.
 			file, err := parser.ParseFile(files, filepath.Join(p.Dir, name), nil, 0)
 			if err != nil {
 				t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// linePrinters may turn a report.Line into text. All but the first write fields of released reports, which every
-// surface shows beside their offer.
+// linePrinters may turn a report.Line, an approve command, into text. All but the first fill fields of released
+// reports, which are always shown beside the plan.
 var linePrinters = []string{
 	"comments/note/offer.go",
 	"comments/note/approve.go: ApproveLine",
@@ -19,7 +19,7 @@ var linePrinters = []string{
 	"app/internal/stages/applying/reportgates.go",
 }
 
-// People approve what they are shown, so a line must come from a note.Offer, which has its whole plan.
+// People approve what they are shown, so an approve command must come from a note.Offer, which has its whole plan.
 func TestOnlyAnOfferPrintsAnApproveLine(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {

@@ -55,7 +55,7 @@ func TestNoTypeHasTooManyMethods(t *testing.T) {
 	}
 }
 
-// A reader takes such a header for a mere condition, and misses the change that outlasts it.
+// In the header of an if or a switch, an assignment to a field reads like a mere condition, and is easily missed.
 func TestNoHeaderAssignsToAField(t *testing.T) {
 	t.Parallel()
 	positions, files := sources(t)

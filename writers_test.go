@@ -26,7 +26,7 @@ func TestOnePackageWritesToTheForge(t *testing.T) {
 	for _, p := range packages(t) {
 		name, inApp := strings.CutPrefix(p.ImportPath, module+"/app/")
 		name = strings.TrimPrefix(name, "internal/")
-		if !inApp || name == "install/exercise" { // it plays the people of a pull request
+		if !inApp || name == "install/exercise" { // it acts as the users of a pull request
 			continue
 		}
 		for _, file := range p.GoFiles {

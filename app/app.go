@@ -1,6 +1,5 @@
-// Package app is the shell: it fetches, lets engine decide and acts. It may
-// import everything; only cmd imports it. This file is the server's list of
-// parts; each wire function makes one area.
+// Package app wires the server from its parts, and does the I/O around engine's decisions. It may import everything;
+// only cmd imports it. This file lists the parts, and each wire function builds one area.
 package app
 
 import (
@@ -50,7 +49,8 @@ type Server struct {
 	clones  *clones // nil before a forge is connected
 
 	current atomic.Pointer[service]
-	// announcing is held so that a reader never sees the rules in the database differ from those of the current service.
+	// announcing is locked while the rules in the database and the current service are swapped, so that a reader never
+	// sees them differ.
 	announcing sync.RWMutex
 	// connected is closed once a service has a forge.
 	connected chan struct{}
@@ -64,7 +64,7 @@ type service struct {
 	*Server
 
 	config  *config.Config
-	forges  connections // nil before the setup, like the parts below but the handler
+	forges  connections // nil before the setup, as are wall, sites, jobs and groups
 	wall    exec.Wall
 	sites   *sites
 	jobs    *jobs.Jobs
@@ -103,7 +103,7 @@ func (s *Server) counted(forge engine.Instance) http.RoundTripper {
 	return s.metrics.Transport(forge, http.DefaultTransport)
 }
 
-// check returns a service whose settings have passed the preflight. It is not wired yet.
+// check returns a service whose settings have passed the startup checks. It is not wired yet.
 func (s *Server) check(ctx context.Context, c *config.Config, through via) (*service, error) {
 	wall, forges, err := preflight(ctx, c, through)
 	if err != nil {
@@ -128,7 +128,7 @@ func (s *service) wire(ctx context.Context) error {
 			return err
 		}
 	}
-	if !isClosed(s.connected) { // later, the applies of this process have such journals too
+	if !isClosed(s.connected) { // only at first: later, a journal may be that of a running apply
 		if err := s.lookForGroups(ctx, drivers); err != nil {
 			return err
 		}
@@ -225,7 +225,7 @@ func (s *service) wireSites(ctx context.Context) (*sites, error) {
 	return where, where.recall(ctx)
 }
 
-// openClones makes the clones that all services share, unless an earlier one has.
+// openClones creates the set of git clones that all services share, unless it exists already.
 func (s *Server) openClones(ctx context.Context, stateDir string) error {
 	if s.clones != nil {
 		return nil

@@ -78,7 +78,7 @@ func (s *sites) shown(ctx context.Context, stored []store.Repo) ([]store.Repo, e
 	return s.withoutArchived(ctx, stored, s.onlyMatches)
 }
 
-// withoutArchived returns the served repositories, except the archived ones for which leavesOut holds.
+// withoutArchived returns the served repositories, except the archived ones for which leavesOut returns true.
 func (s *sites) withoutArchived(ctx context.Context, stored []store.Repo, leavesOut func(engine.Repo) bool) (rest []store.Repo, _ error) {
 	served, err := s.stillServed(ctx, stored)
 	if err != nil {

@@ -27,9 +27,8 @@ func TestTheChangesOfACommitThatWaitsStayPartOfTheNext(t *testing.T) {
 	w.await("net's change", func() bool { got, err := w.Applied("net", "network"); return err == nil && got == "10.1.0.0/16" })
 }
 
-// What reads it takes one more approval, of the value that stands. What was applied
-// at the commit is not applied again for an output that no plan leaves as it is, or
-// the value approved would be gone each time.
+// An output that changes with every apply costs its reader one more approval, of the current value. The upstream root
+// is not applied again at that commit, or the approved value would be replaced each time.
 func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -49,7 +48,7 @@ func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
 	w.await("one apply before the round and one of it", func() bool { return w.completed("apply") == 2 })
 }
 
-// What nobody measured yet is measured from where recording began.
+// Before any apply, changes are counted from the commit at which recording began.
 func TestWhatMergedBeforeTheFirstGreenCommitIsAppliedWithIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -48,8 +48,8 @@ func (w *world) merge(pr *forgetest.Pull) string {
 	return merge
 }
 
-// onceDecided are the reads of permissions from when an apply was decided, and not
-// before: its attempt is claimed then, and each is read again before the first step.
+// onceDecided matches the permission requests made after an apply has recorded its attempt on the ledger. Those are the
+// re-checks before its first step.
 func (w *world) onceDecided() forgetest.Match {
 	return forgetest.Match{Method: "GET", Path: "/collaborators/", When: func() bool {
 		_, err := w.Repo.ReadFile("chant/lifecycle", "_green-applies/prod.attempt.json")

@@ -69,8 +69,8 @@ func TestAPersonWhoseTokenWeUseIsStillHeard(t *testing.T) {
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
 }
 
-// A command line has no time of the forge's, and its clock may be an hour behind:
-// a comment that came before its revocation never counts after it.
+// A revocation from the command line has no forge timestamp, and its clock may be an hour behind. A comment posted
+// before it must still not count.
 func TestACommentFromBeforeARevocationByHandDoesNotCount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -13,30 +13,30 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// These are the inputs on which bots of this kind failed in public (cases), and
-// faults of one repository or comment that must not reach another.
+// These tests have inputs on which similar bots have failed, and faults of one repository or comment that must not
+// affect another.
 
 func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel // one conversation, in order
 	t.Parallel()
 	w := newWorld(t)
 	stop := w.serve()
-	// What the first sweep finds was brought by no delivery.
+	// Let the first sweep finish, because what it finds has no webhook delivery.
 	w.idle()
 	pr := w.propose("wider", "app", "listens in", "serves")
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	line := w.approveLineOf(pr, "pr-1")
 
-	t.Run("a trailing HTML comment changes nothing", func(*testing.T) { // atlantis 6643
+	t.Run("a trailing HTML comment changes nothing", func(*testing.T) {
 		w.awaitAnswer(pr, w.said(pr, "chant explain\r\n\r\n<!-- linear:isThreadRoot -->"), "changed")
 	})
-	t.Run("what looks like a command and is none is answered", func(*testing.T) { // atlantis 6643
+	t.Run("what looks like a command and is none is answered", func(*testing.T) {
 		w.awaitAnswer(pr, w.said(pr, "> "+line+"\n\nI agree"), "Not run")
 		w.awaitAnswer(pr, w.said(pr, "`"+line+"`"), "Not run")
 	})
 	t.Run("the app is called by its own name", func(*testing.T) {
 		w.awaitAnswer(pr, w.said(pr, "@chant explain"), "changed")
 	})
-	t.Run("a bot never approves, and gets no words", func(*testing.T) { // digger 798
+	t.Run("a bot never approves, and gets no words", func(*testing.T) {
 		bot := w.Forge.Bot("helper[bot]")
 		w.Repo.SetPermission(bot, "write")
 		c := must(t)(w.Forge.As(bot).Comment(pr, line)).(forgetest.Comment)
@@ -45,7 +45,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 			t.Errorf("answered a bot: %q", got)
 		}
 	})
-	t.Run("nothing is applied before it is green", func(*testing.T) { // atlantis 6529
+	t.Run("nothing is applied before it is green", func(*testing.T) {
 		w.awaitAnswer(pr, w.said(pr, "chant apply"), "applying follows the merge")
 	})
 	t.Run("an inline answer that was lost is not given twice", func(t *testing.T) {
@@ -64,7 +64,7 @@ func TestEveryCommentGetsOneVisibleOutcome(t *testing.T) { //nolint:tparallel //
 			t.Errorf("answers: %q", got)
 		}
 	})
-	t.Run("an approval delivered twice counts once", func(t *testing.T) { // pr-agent 3373
+	t.Run("an approval delivered twice counts once", func(t *testing.T) {
 		w.Forge.Faults.DuplicateDeliveries("issue_comment", 1)
 		c := w.said(pr, line)
 		w.await("the approval", func() bool { return w.reacted(pr, c.ID, "+1") })
@@ -92,7 +92,7 @@ func TestANewHeadTakesNothingFromTheOldOne(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	defer w.serve()()
-	// The first note is refused; a short one is left in its place (stategraph 493).
+	// The forge refuses the first note, so chant posts a short one instead.
 	w.Forge.Faults.Fail(forgetest.Match{Method: "POST", Path: "/comments"}, 422, 1)
 	w.Forge.Faults.DuplicateDeliveries("pull_request", 0)
 	both := w.edits([3]string{"app", "listens in", "serves"}, // and net keeps the output that app reads
@@ -102,16 +102,16 @@ func TestANewHeadTakesNothingFromTheOldOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pr.Edit("Both roots", "", w.Bob) // two updates of one head: one plan (atlantis 3089)
+	pr.Edit("Both roots", "", w.Bob) // two updates of one head make one plan
 	pr.Touch("labeled", w.Bob)
 	first := pr.Head()
 	w.awaitStatus(first, "chant/plan", "success", "2 roots, 2 resources to change")
 	line := w.approveLineOf(pr, "pr-1")
 
-	app := w.edits([3]string{"app", "listens in", "listens in"}) // as on main: taken back (atlantis 1122)
+	app := w.edits([3]string{"app", "listens in", "listens in"}) // undoes the change to app
 	second := must(t)(pr.Push(app, w.Bob)).(string)
 	w.awaitStatus(second, "chant/plan", "success", "2 roots, 1 resource to change")
-	w.awaitAnswer(pr, w.said(pr, line), "an earlier plan") // test-infra 24609
+	w.awaitAnswer(pr, w.said(pr, line), "an earlier plan")
 	w.await("a note of the new head alone", func() bool {
 		note, err := w.Repo.CommentWith(pr.Number, "<!-- chant-pr:prod -->")
 		return err == nil && strings.Contains(note.Body, "Head `"+second[:12]) && !strings.Contains(note.Body, line) &&
@@ -168,7 +168,7 @@ func TestTheSweepFindsWhatNoEventSaid(t *testing.T) {
 	w.Forge.Faults.DropDeliveries("", 0)
 	defer w.serveTuned(tuning{sweep: time.Second})()
 	w.watch.Busy = true // this test is about the timer
-	// Four tags in one push, of which no forge sends an event (clerk 438).
+	// Push four tags at once, for which no forge sends an event.
 	var commits []string
 	for i := range 4 {
 		commits = append(commits, must(t)(w.Repo.Commit("main", map[string]string{"x.txt": fmt.Sprint(i)}, w.Alice)).(string))
@@ -189,7 +189,7 @@ func TestTheSweepFindsWhatNoEventSaid(t *testing.T) {
 	w.await("the answer on the commit", func() bool { return len(answers(w.Repo.CommitComments(newest), c.ID)) == 1 })
 }
 
-func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) { // MeshWeaver 1852
+func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	stop := w.serve()
@@ -204,7 +204,7 @@ func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) { // MeshWe
 	}
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	stop()
-	// The next process cannot ask who the listed name leads to.
+	// The restarted server cannot ask the forge which repository the listed name refers to.
 	w.watch.Busy = true
 	w.Forge.Faults.Fail(forgetest.Match{Path: "/repos/acme/infra"}, http.StatusBadGateway, 0)
 	defer w.serve()()

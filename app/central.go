@@ -22,8 +22,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// serverOf returns what a repository's client needs to enforce the rules. They select it by its present name and by the
-// name that its credentials have, so a rename ends none.
+// serverOf returns what a repository's client needs to enforce the server's rules. A rule matches the present name or
+// the name in the settings, so renaming a repository does not escape it.
 func (s *sites) serverOf(repo engine.Repo) repository.Server {
 	server := repository.Server{Key: s.clones.keyOf(repo), FormerKeys: s.clones.formerKeysOf(repo), Scans: ledgerScans{s.db, repo.Key()}}
 	rulesIn := func(c *config.Config) central.Set {
@@ -105,7 +105,7 @@ func enforcedKey(c *config.Config) string {
 	return key.String()
 }
 
-// announceRules lets the other processes notice that they have other rules.
+// announceRules stores the key of this server's rules, so that other processes notice if theirs differ.
 func (s *service) announceRules(ctx context.Context) error {
 	if !layoutOf(s.config).Serves() {
 		return nil
@@ -114,8 +114,8 @@ func (s *service) announceRules(ctx context.Context) error {
 }
 
 // checkRules returns an error if this process has other rules than the server that loaded its settings last, so that no
-// worker or replica applies without a rule. It compares the newest settings, because those also guard each step of an
-// apply that began before a reload.
+// worker or replica applies without a rule. It compares this process's newest settings, because their rules also hold
+// for an apply that began before a reload.
 func (s *Server) checkRules(ctx context.Context) error {
 	s.announcing.RLock()
 	defer s.announcing.RUnlock()
@@ -131,7 +131,7 @@ func (s *Server) checkRules(ctx context.Context) error {
 
 // tryPolicies runs each rule's policy once, as a plan would, so that a broken one fails no pull request.
 func tryPolicies(ctx context.Context, c *config.Config, wall exec.Wall) error {
-	if c.Pool == pools.None { // it runs no check
+	if c.Pool == pools.None { // this process runs no policies
 		return nil
 	}
 	var errs []error
@@ -154,7 +154,7 @@ func tryPolicy(ctx context.Context, d *drivers, rule central.Rule) error {
 	if err := errors.Join(os.Chmod(dir, 0o711), repository.WriteCentralPolicy(rule.Files, check.Dir)); err != nil { //nolint:gosec // a directory
 		return err
 	}
-	check.Check.ChangeSet = true // that input needs no planner
+	check.Check.ChangeSet = true // check a change set, so that Terraform need not run
 	return d.Runtime(stage.ForPlan).RunChecks(ctx, engine.Target{Member: "(empty)", Checks: []engine.Check{check}}, &engine.Planned{}, nil)
 }
 
@@ -170,6 +170,6 @@ func inFolder(err error, dir string) error {
 		return err
 	}
 	why = copiedFile.ReplaceAllStringFunc(why, func(start string) string { return start[:1] + filepath.Clean(dir) + "/" })
-	why, _, _ = strings.Cut(why, ", or list a script in") // only a repository's policy can
+	why, _, _ = strings.Cut(why, ", or list a script in") // only a repository's own policy can list a script
 	return fmt.Errorf("%s cannot be used: %s", dir, strings.Replace(why, `the policy's "args"`, "policy.args", 1))
 }

@@ -20,17 +20,18 @@ import (
 
 // clones has one open clone of each repository, under the state directory.
 type clones struct {
-	seals // zero for a command, which writes no ledger
+	seals // empty in a CLI command, which writes no ledger
 
 	stateDir string
-	holder   string // of leases
+	holder   string // the name under which this server takes leases
 	now      func() time.Time
 	// accepted returns the store of the commit up to which a ledger is trusted. Only a sealed ledger needs it.
 	accepted func(repoKey string) ledger.Accepted
 
 	mu   sync.Mutex // never held while git runs
 	open map[string]*opened
-	// ledgers are those of the open clones, so that counting does not wait for one that is being made.
+	// ledgers are the ledgers of the open clones. They are listed here so that ledgerCounts need not wait for a git
+	// clone.
 	ledgers []*ledger.Ledger
 	// auths has the newest credentials of each forge, because a clone outlives the settings that opened it.
 	auths map[engine.Instance]func(engine.Repo) git.Auth
@@ -42,7 +43,7 @@ func newClones(stateDir, holder string) *clones {
 
 // opened is the one clone of a repository. It stays the same when the repository is renamed.
 type opened struct {
-	mu     sync.Mutex // while it is opened or its remote moves
+	mu     sync.Mutex // held while the clone is opened or its remote URL changes
 	url    string
 	clone  *git.Clone // nil until opened
 	ledger *ledger.Ledger

@@ -26,8 +26,8 @@ import (
 // connection is one configured forge: the client of its API, and the decoder of its webhooks.
 type connection struct {
 	instance engine.Instance
-	first    bool // of its kind
-	shared   bool // we write as an account that a person may use too
+	first    bool // the first configured forge of its kind
+	shared   bool // chant uses a token, whose account a person may use too
 	decoder  webhooks.Decoder
 	// reach returns the API client for a repository. forget drops what is cached about an app's installation, and moved
 	// drops the cached installation of a repository.
@@ -107,7 +107,7 @@ func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) er
 	settings.Transport = reauthenticating{next: network, token: c.token, refused: func() {
 		c.token.reread()
 		if c.key.reread() {
-			_ = open() // after an invalid key, the forge's refusal is reported
+			_ = open() // if the new key is invalid, the caller reports the forge's refusal
 		}
 	}}
 	c.decoder = hooksgithub.New(f.Instance, f.Secrets())
@@ -126,8 +126,7 @@ func orUsual(f config.Connection, path string) string {
 	return strings.TrimRight(f.WebURL, "/") + path
 }
 
-// of is the connection of an instance. One that was taken out of the
-// configuration is store.ErrNotFound: nothing of it is served any more.
+// of returns the connection of a forge instance. It returns store.ErrNotFound for one that is no longer configured.
 func (f connections) of(instance engine.Instance) (*connection, error) {
 	for _, c := range f {
 		if c.instance == instance {
@@ -166,7 +165,7 @@ func (f connections) self(ctx context.Context, repo engine.Repo) (int64, error) 
 	if err != nil {
 		return 0, err
 	}
-	actor, err := forge.Self(ctx) // which asks once
+	actor, err := forge.Self(ctx) // the adapter caches the answer
 	return actor.ID, err
 }
 

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// crashed leaves the database of a stopped server as a crash does that hit a job on trial.
+// crashed makes a stopped server's database look as if it had crashed while running a job that was suspected of earlier
+// crashes.
 func (w *world) crashed(kind, queue, args string, before int) {
 	w.t.Helper()
 	db := must(w.t)(sql.Open("sqlite", "file:"+w.watch.Database)).(*sql.DB)
@@ -53,7 +54,7 @@ func TestJobsOfRepeatedCrashesAreSetAsideUntilSomebodyAsks(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 }
 
-// until is await for a server that is never idle, because a job is set aside.
+// until is like await, for a server that is never idle because a job is postponed.
 func (w *world) until(done func() bool) {
 	w.t.Helper()
 	for ; !done(); time.Sleep(10 * time.Millisecond) {

@@ -45,7 +45,7 @@ func (c configuredCredentials) withoutTokens(ctx context.Context, a stage.Access
 		return nil, err
 	}
 	pairs, err := credentials.WithRoles(set, a.Kind, own, "")
-	if set.VaultRole+set.GoogleProvider != "" { // no variable tells these roles apart
+	if set.VaultRole+set.GoogleProvider != "" { // plan and apply could otherwise have equal variables
 		pairs = append(pairs, "CHANT_PHASE="+string(a.Kind))
 	}
 	return pairs, err

@@ -45,7 +45,7 @@ func (b inbox) Accept(ctx context.Context, d webhooks.Delivery) (bool, error) {
 	}
 	fresh, err := b.Inbox.Accept(ctx, row)
 	switch {
-	case err != nil: // answered with a fault, and counted as one
+	case err != nil: // the endpoint answers with an error, and counts that
 	case !fresh:
 		b.metrics.Received(d.Instance, "duplicate")
 	case row.State == store.DeliveryIgnored:

@@ -46,12 +46,12 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	load := func(ctx context.Context, a stage.Access) ([]string, error) {
 		pairs, err := configuredCredentials{config: c}.withoutTokens(ctx, a)
 		if err == nil && c.Lists(a.Repo) {
-			_, err = readers.Add(ctx, pairs) // every step needs them, but they are not the set's own
+			_, err = readers.Add(ctx, pairs) // only check that module tokens can be made; do not list them
 		}
 		return pairs, err
 	}
 	startChecks := func() error {
-		if wall, err := exec.DetectWall(ctx, c.Isolation); err == nil { // doctor reports the sandbox itself
+		if wall, err := exec.DetectWall(ctx, c.Isolation); err == nil { // another check reports a missing sandbox
 			return errors.Join(prerequisites(c), tryPolicies(ctx, c, wall))
 		}
 		return prerequisites(c)
@@ -68,7 +68,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	if d.DBErr == nil {
 		defer func() { err = errors.Join(err, d.DB.Close()) }()
 		where.settings = store.NewSettings(d.DB)
-		_ = where.recall(ctx) // it only adds renamed repositories, and a check reports the database
+		_ = where.recall(ctx) // only adds renamed repositories; another check reports database errors
 	}
 	if !d.Partial {
 		var matches []string

@@ -71,7 +71,7 @@ func (w *world) awaitDriftedRoots(count string) {
 	w.await(count+" drifted roots", func() bool { return w.hasDriftedRoots(count) })
 }
 
-// awaitCorrection returns the approve line on the page that a commit's status links to.
+// awaitCorrection returns the approve command on the page that a commit's status links to.
 func (w *world) awaitCorrection(commit, gate string) (line string) {
 	w.t.Helper()
 	pattern := regexp.MustCompile(`chant approve green-` + commit[:12] + " " + gate + ` --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}`)

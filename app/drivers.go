@@ -58,8 +58,7 @@ func (d *drivers) running() map[string]int {
 	return out
 }
 
-// groupKey is the key that the server seals the journals of its groups with: the one
-// that is configured, else one of its own.
+// groupKey returns the key that encrypts the journals of group applies: the configured one, or else a generated one.
 func (d *drivers) groupKey() (sealed.Key, error) {
 	if d.config.GroupKey.IsZero() {
 		return sealed.OwnKey(filepath.Join(d.config.StateDir, "groups.key"))

@@ -28,8 +28,7 @@ func repoOf(id int64) engine.Repo {
 	return engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: id}
 }
 
-// However long an apply takes, and however many plans are asked for, the other
-// kind runs, with the smallest configuration too.
+// Plans and applies never block each other, however long or many they are, even with the smallest configuration.
 func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 	t.Parallel()
 	d := newDrivers(&config.Config{Workers: 1, StateDir: t.TempDir()}, wallOf(t, exec.WallNone), newSlots(1))
@@ -44,7 +43,7 @@ func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 			if err := pool(1, "prod", other).Do(t.Context(), func() error { ran = true; return nil }); err != nil || !ran {
 				t.Errorf("while all workers %s: to %s ran %v, %v", busy, other, ran, err)
 			}
-			// The bound holds over every repository and env.
+			// The limit on processes is shared by all repositories and environments.
 			ended, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := pool(2, "staging", busy).Do(ended, func() error { return nil }); !errors.Is(err, context.Canceled) {
@@ -58,8 +57,8 @@ func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 	}
 }
 
-// What the code of a pull request had an init download is never what an apply of
-// another repository, env or kind runs.
+// A provider that a pull request's plan has downloaded is never used by an apply, or by another repository or
+// environment.
 func TestProvidersAreCachedApart(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()
@@ -92,7 +91,7 @@ func TestProvidersAreCachedApart(t *testing.T) {
 	}
 }
 
-// userWall is called like the wall of users of their own.
+// userWall is a fake sandbox with the name of isolation by user.
 type userWall struct{ exec.Wall }
 
 func (userWall) Name() string { return exec.WallUser }

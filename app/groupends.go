@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// groupEnder recovers the interrupted group applies in this state directory that no run resumes. Another replica may have
-// taken the run over, but it lacks the group's journal and so waits for this one.
+// groupEnder recovers the interrupted group applies in this state directory that no run resumes. Another replica may
+// have taken a run over, but it lacks the group's journal, and so waits for this replica.
 type groupEnder struct {
 	drivers *drivers
 	sites   *sites
@@ -59,7 +59,7 @@ func (g *groupEnder) end(ctx context.Context, left recovery.LeftGroup) error {
 	if running, err := g.facts.RunningIDs(ctx, left.Repo, left.Env, left.Project); err != nil || len(running) > 0 {
 		return err
 	}
-	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // one of a run, when it is left
+	dir := filepath.Join(g.stage.Dir, "apply-"+g.stage.NewID()) // named like a run's, so a restart removes it
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	err = recovery.RecoverOrphans(ctx, g.stage, client, left, dir)
 	if _, held := errors.AsType[*lease.Held](err); held {

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// admits reports whether a repository's deliveries are stored. One that has taken a listed name is
-// included, because only the forge can say whether the name is free.
+// admits reports whether a repository's webhook deliveries are stored. That includes a repository that has taken over a
+// listed name, because only the forge can say whether the earlier one still exists.
 func (s *sites) admits(repo engine.Repo) bool { return s.config.Allows(repo) || s.serves(repo) }
 
 // keeper returns the repository that a name in the settings referred to before claimant took that name on the forge. It

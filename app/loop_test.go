@@ -49,8 +49,8 @@ func newWorld(t *testing.T) *world {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // machines that run tests are slow and shared
 	t.Cleanup(cancel)
 	example := demo.TwoRoots()
-	example.Alone = true     // most tests are of what has to happen between two roots
-	example.NoReviews = true // they approve with a comment alone
+	example.Alone = true     // no groups: most tests are about the step between two roots
+	example.NoReviews = true // most tests approve with only a comment
 	w, err := demo.New(ctx, t.TempDir(), terraform, example)
 	if err != nil {
 		t.Fatal(err)
@@ -68,8 +68,8 @@ func (w *world) serve() (stop func()) {
 
 // tuning changes the server's configuration.
 type tuning struct {
-	text    func(string) string  // the file
-	sweep   time.Duration        // shorter than a file may say
+	text    func(string) string  // edits the configuration file
+	sweep   time.Duration        // may be shorter than the settings allow
 	config  func(*config.Config) // after it is validated
 	readLag time.Duration        // how long a missing comment or review is asked for
 }
@@ -231,7 +231,7 @@ func must(t *testing.T) func(any, error) any {
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan jcs1-sha256:[0-9a-f]{64} --sources jcs1-sha256:[0-9a-f]{64}$`)
 
-// approveLineOf waits for the note of a pull request to hold a line to copy.
+// approveLineOf waits until a pull request's note has an approve command, and returns it.
 func (w *world) approveLineOf(pr *forgetest.Pull, op string) string {
 	w.t.Helper()
 	var line string

@@ -17,8 +17,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// What an operator asks of the log is about one repository, pull request, run or
-// delivery: a line that concerns one names it.
+// Operators search the log by repository, pull request, run or delivery, so each line must name those that it concerns.
 func TestLinesOfTheLogNameWhatTheyConcern(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -42,7 +41,7 @@ func TestLinesOfTheLogNameWhatTheyConcern(t *testing.T) {
 	}
 	for line := range strings.Lines(string(log)) {
 		if strings.Contains(line, "event=ping") || strings.Contains(line, "event=installation") {
-			continue // of no repository
+			continue // these events have no repository
 		}
 		for i, a := range about {
 			if !regexp.MustCompile(a.concerns).MatchString(line) {
@@ -81,8 +80,8 @@ var series = []string{
 	"chant_queue_jobs pool,queue,state",
 }
 
-// Every label is a word out of a few, however much the server does; and an apply whose
-// end was not stored, so that it was carried on, is counted once.
+// Every label has only a few possible values, however much the server does. An apply that is resumed because its end
+// was not stored is counted once.
 func TestNoSeriesGrowsWithWhatIsServed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

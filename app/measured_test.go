@@ -13,12 +13,11 @@ var (
 	sample = regexp.MustCompile(`(?m)^([a-z_]+)(?:\{(.*)\})? (\S+)$`)
 	label  = regexp.MustCompile(`(\w+)="([^"]*)"`)
 	suffix = regexp.MustCompile(`_(bucket|sum|count)$`)
-	// grows matches what there is ever more of: numbers, commits, digests.
+	// grows matches label values that have no bound: numbers, commits and digests.
 	grows = regexp.MustCompile(`^[0-9]+$|[0-9a-f]{7,}`)
 )
 
-// busy has one of most things happen: a plan, an approval, a merge, an apply, and
-// a delivery that nobody signed.
+// busy makes the server handle a plan, an approval, a merge, an apply and an unsigned delivery.
 func (w *world) busy() {
 	w.t.Helper()
 	pr := w.propose("wider", "app", "listens in", "serves")

@@ -47,11 +47,11 @@ func MoveDatabase(ctx context.Context, path, url string) (_ []store.Table, err e
 	return store.Move(ctx, from, to, queue.Move(from))
 }
 
-// lockBeside keeps a server away whose state directory a database is in.
+// lockBeside locks the state directory that contains a database, so that no server can start on it.
 func lockBeside(ctx context.Context, path string) (unlock func(), err error) {
 	name := filepath.Join(filepath.Dir(path), serverLock)
 	if _, err := os.Stat(name); errors.Is(err, os.ErrNotExist) {
-		return func() {}, nil // no state directory
+		return func() {}, nil // the database is not in a state directory
 	}
 	ctx, cancel := context.WithTimeout(ctx, handover)
 	defer cancel()

@@ -42,7 +42,8 @@ func (w *world) botComments(pr *forgetest.Pull, marker string) []forgetest.Comme
 
 func TestOneNoteUnderOtherSettings(t *testing.T) {
 	t.Parallel()
-	// The record reads the shown plans from the note of the form that the pull request had when it merged.
+	// The record of a merge reads its plans from the note, in the format (combined or separate) that it had at the
+	// merge.
 	for from, to := range map[string]string{"combined": "separate", "separate": "combined"} {
 		t.Run("the merge approves what the "+from+" note showed", func(t *testing.T) {
 			t.Parallel()

@@ -108,7 +108,7 @@ func (s *sites) recheckUnlisted(ctx context.Context, matches []engine.Repo) erro
 	errs := []error{err}
 	for _, repo := range stored {
 		s.mu.Lock()
-		gone := errors.Is(s.asked[repo.Instance.Host+"/"+repo.FullName()], forges.ErrNotFound) // its own sweep goes on asking
+		gone := errors.Is(s.asked[repo.Instance.Host+"/"+repo.FullName()], forges.ErrNotFound) // its sweep keeps checking
 		s.mu.Unlock()
 		if listed[repo.Key()] || gone {
 			continue

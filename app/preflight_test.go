@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/config"
 )
 
-// unprepared is a configuration of which nothing is there.
+// unprepared returns a configuration whose programs and files are all missing.
 func unprepared(t *testing.T) *config.Config {
 	t.Helper()
 	dir := t.TempDir()

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// A provider that fails half way is a failed run; what it made stays, and the next
-// apply makes the rest.
+// A provider that fails halfway fails the run. What it created stays, and the next apply creates the rest.
 func TestAProviderThatFailsHalfWayIsAFailedRun(t *testing.T) {
 	t.Parallel()
 	w, cloud, tune := newCloudWorld(t)
@@ -37,8 +36,7 @@ func TestAProviderThatFailsHalfWayIsAFailedRun(t *testing.T) {
 	}
 }
 
-// A slow apply is nobody's reason to break it off: a server that is told to stop lets
-// it end, and the next one knows how.
+// A server that is told to stop lets a running apply finish, and the next server knows its result.
 func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 	t.Parallel()
 	w, cloud, tune := newCloudWorld(t)
@@ -64,8 +62,8 @@ func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 }
 
-// The serial of a target is known when the target is made, so what reads it is planned
-// then, and takes an approval of its own.
+// A target's serial is known only after it is created, so the root that reads it is planned again then, and needs its
+// own approval.
 func TestAValueKnownOnlyAfterTheApplyTakesItsReaderARound(t *testing.T) {
 	t.Parallel()
 	w, cloud, tune := newCloudWorld(t)

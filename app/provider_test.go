@@ -20,8 +20,8 @@ import (
 // mirror holds the test provider.
 var mirror testprovider.Mirror
 
-// newCloudWorld is a world whose targets of the test provider are in a directory, and
-// how its server is told where the provider is.
+// newCloudWorld returns a world that uses the test provider, the directory that serves as its cloud, and the server
+// settings that locate the provider.
 func newCloudWorld(t *testing.T) (w *world, cloud string, tune tuning) {
 	t.Helper()
 	w = newWorld(t)
@@ -36,7 +36,7 @@ func newCloudWorld(t *testing.T) (w *world, cloud string, tune tuning) {
 	return w, cloud, tuning{text: func(text string) string { return text + "providerMirror: " + dir + "\n" }}
 }
 
-// inCloud is the top of a root's files with targets.
+// inCloud returns the first lines of a root that uses the test provider.
 func inCloud(cloud string) string {
 	return fmt.Sprintf("terraform {\n  required_providers {\n    probe = { source = %q }\n  }\n}\nprovider \"probe\" { cloud = %q }\n", testprovider.Source, cloud)
 }
@@ -72,7 +72,7 @@ func (w *world) pause(cloud, target string) (here, on *os.File) {
 	return w.pipe(filepath.Join(cloud, target+".here")), w.pipe(filepath.Join(cloud, target+".on"))
 }
 
-// pipe makes one that is open on both ends, so that neither side of it blocks to open it.
+// pipe makes a named pipe and opens it for reading and writing, so that no other open blocks.
 func (w *world) pipe(path string) *os.File {
 	w.t.Helper()
 	must(w.t)(nil, syscall.Mkfifo(path, 0o600))

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// said is what Alice writes on a pull request.
+// said has Alice comment on a pull request.
 func (w *world) said(pr *forgetest.Pull, body string) forgetest.Comment {
 	w.t.Helper()
 	c, err := w.Forge.As(w.Alice).Comment(pr, body)
@@ -115,7 +115,7 @@ func (w *world) edits(changes ...[3]string) map[string]string {
 	return files
 }
 
-// plans counts how often a head was planned. A job that found a plan made none.
+// plans counts how often a head was planned. A job that found an existing plan does not count.
 func (w *world) plans(head string) int {
 	return w.lines(" msg=plan ", " commit="+head, " digest=")
 }

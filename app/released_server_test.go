@@ -83,7 +83,7 @@ func TestReleasedServerIsTakenOver(t *testing.T) {
 	if !testenv.Soak {
 		return
 	}
-	// Only its marker identifies a note then, and only the forge can confirm an approval.
+	// Without the database, only its marker identifies a note, and only the forge can confirm an approval.
 	t.Run("without the database", func(t *testing.T) {
 		t.Parallel()
 		w := newReleasedWorld(t, "ruled")

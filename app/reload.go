@@ -54,7 +54,7 @@ func (l *lifecycle) reload(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// This comes first, because the database may refuse the old password already.
+	// Change the password first, because the database may already refuse the old one.
 	if err := l.db.ChangePassword(ctx, c.DataSource()); err != nil {
 		return under("databasePassword", err)
 	}

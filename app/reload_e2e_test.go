@@ -42,7 +42,8 @@ func TestAReloadDuringAnApply(t *testing.T) {
 	})
 }
 
-// reloadDuringApply reloads twice while the first of two roots applies, and calls ended once that may end.
+// reloadDuringApply reloads twice while the first of two roots applies, and calls ended once that apply is allowed to
+// finish.
 func reloadDuringApply(t *testing.T, before, after string, ended func(*world, *forgetest.Pull)) {
 	t.Helper()
 	w, cloud, tune := newCloudWorld(t)

@@ -17,8 +17,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A delivery says where to look, never what to do: all of them again, in the
-// worst order, change nothing on the forge and decide nothing.
+// Replaying every delivery, in the worst order, changes nothing on the forge and decides nothing, because a delivery
+// only triggers a new read.
 func TestADeliveryWorkedOffAgainDoesNothingTwice(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

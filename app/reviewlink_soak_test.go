@@ -30,7 +30,7 @@ func TestAnEarlyReviewerIsToldToApproveAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.edit("chant.workspace.json", `"applyOnMerge"`, `"requireReview": true, "approveOnReview": true, "applyOnMerge"`)
-	reviewed := w.State + "/reviewed" // the plan waits for it
+	reviewed := w.State + "/reviewed" // the policy blocks the plan until this file exists
 	w.edit("chant.workspace.json", `"envs"`, `"policies": [{"name": "slow", "command": "until test -e `+reviewed+`; do sleep 0.1; done"}], "envs"`)
 	defer w.serve()()
 	w.idle()

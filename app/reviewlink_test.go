@@ -113,7 +113,7 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	w.green(w.merge(pr))
 	w.approveLineOf(pr, "green-")
 	link := w.firstMatch(w.notes(), nextLink)
-	ownLink := regexp.MustCompile(`commit=\w+&`).ReplaceAllString(link, "") // only a note can outlive the database
+	ownLink := regexp.MustCompile(`commit=\w+&`).ReplaceAllString(link, "") // only links in notes need the commit
 	w.visit("alice", "/gates", nil, `href="`+ownLink+`">Review and approve`, "#1 in app: not covered by an earlier approval")
 	w.visit("bob", link, nil, "someone else must approve it")
 	w.visit("bob", "/gates", nil, "waits for someone else")

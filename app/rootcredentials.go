@@ -74,8 +74,8 @@ func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) ([]
 		return nil, true
 	}
 	pairs, err := c.withoutTokens(ctx, a)
-	if err == nil && c.config.Lists(a.Repo) { // the apply reports a failure
-		pairs, _ = c.modules.Add(ctx, pairs) // as the plan's set has them
+	if err == nil && c.config.Lists(a.Repo) { // ignore errors here; the apply reports them
+		pairs, _ = c.modules.Add(ctx, pairs) // add the module tokens, as a plan's credentials have them
 	}
 	return pairs, true
 }

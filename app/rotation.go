@@ -14,7 +14,7 @@ import (
 // rotating is a secret of a forge that is read again when the forge refuses it.
 type rotating struct {
 	secret config.Secret
-	// successor is the same secret after a reload. Work that began before it then reads that one.
+	// successor is the same secret after a reload. Work that began before the reload reads the successor.
 	successor atomic.Pointer[rotating]
 
 	mu    sync.Mutex

@@ -24,7 +24,7 @@ func (s *Server) run(ctx context.Context, listener net.Listener, reload func(con
 	defer func() { err = errors.Join(err, s.release()) }()
 	w := &work{Server: s, address: listener.Addr().String()}
 	awaited := s.connected
-	if isClosed(awaited) { // before the first request, which may depend on the queue
+	if isClosed(awaited) { // start the queue before the first request, which may need it
 		awaited = nil
 		if err := w.start(ctx); err != nil {
 			return err
@@ -112,7 +112,7 @@ func (s *Server) use(ctx context.Context, next *service) error {
 	last := s.current.Swap(next)
 	if last != nil {
 		last.forges.follow(next.forges)
-		last.close() // those who follow a run connect again, and so need the new token
+		last.close() // end the live streams, so that browsers reconnect under the new settings
 	}
 	if next.jobs == nil {
 		s.runner.Pause()

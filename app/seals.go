@@ -45,8 +45,8 @@ func readSeals(ctx context.Context, settings store.Settings) (seals, error) {
 	return seals{current: current, former: bytes.Fields(former)}, nil
 }
 
-// loadSeals returns the keys of the database and of the state directory, and gives each of the two all of them.
-// They differ after a restore, and the server must still know what it has sealed since the backup.
+// loadSeals returns the keys of the database and of the state directory, and writes all of them to both. They differ
+// after a restore, and the server must still know what it has sealed since the backup.
 func loadSeals(ctx context.Context, db *store.DB, stateDir string) (seals, error) {
 	settings := store.NewSettings(db)
 	stored, err := readSeals(ctx, settings)
@@ -64,7 +64,7 @@ func loadSeals(ctx context.Context, db *store.DB, stateDir string) (seals, error
 	}
 	slices.SortFunc(former, bytes.Compare)
 	former = slices.CompactFunc(former, bytes.Equal)
-	if len(former) > 0 { // before the file of the current key is overwritten
+	if len(former) > 0 { // save them before the current key's file is overwritten
 		text := bytes.Join(former, []byte("\n"))
 		if err := settings.Put(ctx, db.Write, formerSealsRow, text, time.Now()); err != nil {
 			return seals{}, err

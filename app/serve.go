@@ -124,7 +124,8 @@ func invite(ctx context.Context, stored setup.Store, address string) (string, er
 	return setup.Invitation(stored.Config.ExternalURL, address, link), err
 }
 
-// beforeSetup reports ready, because a load balancer must pass the setup pages on.
+// beforeSetup returns the handler for a server without a forge. It reports ready, so that a load balancer routes to the
+// setup pages.
 func (l *lifecycle) beforeSetup(s *service, saved func(context.Context) (bool, error)) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })

@@ -252,7 +252,7 @@ func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	stop = w.serve() // a sweep looks at everything
+	stop = w.serve() // the sweep at the start reconciles everything
 	w.watch.Busy = true
 	for _, sha := range []string{merged.Head(), open.Head(), merge} {
 		for _, env := range []string{"prod", "staging"} {

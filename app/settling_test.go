@@ -102,8 +102,7 @@ func TestRecordingBeginsWithTheNewestCommit(t *testing.T) {
 	}
 }
 
-// principal is alice as approvers name her: the demo's forge has a host of its
-// own.
+// principal returns alice's account as a list of approvers names it, with the host of the demo's forge.
 func (w *world) principal() string {
 	return "github@" + strings.TrimPrefix(strings.TrimPrefix(w.Forge.URL(), "http://"), "https://") + ":alice"
 }

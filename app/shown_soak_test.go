@@ -56,8 +56,7 @@ func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	}
 }
 
-// Nothing more happens to a pull request whose base branch is gone, and nobody is
-// to be told of it again and again.
+// A pull request whose base branch was deleted gets no further updates or repeated comments.
 func TestAMergeIntoABranchThatWasDeletedIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -34,16 +34,16 @@ type sites struct {
 	// inForce returns the settings of the last reload. It is nil for a command.
 	inForce func() *config.Config
 
-	mu     sync.Mutex        // held for no longer than a look at what it guards
-	served map[string]string // keys the allow-list resolved to, by the name listed
-	asked  map[string]error  // what came of asking the forge last and of the sweep after it, by the name listed
+	mu     sync.Mutex        // held only briefly
+	served map[string]string // repository keys, by their name in the settings
+	asked  map[string]error  // result of the last forge lookup or sweep, by name in the settings
 	// conflicts has what the operator must decide about a name that another repository has taken, keyed like served.
 	conflicts map[string]string
 	// matched has the keys of the repositories that the last sweep served through a pattern, by name.
 	matched map[string]string
 }
 
-// Open implements jobs.Sites. It is read, but refuses an archived repository.
+// Open implements jobs.Sites. It is like the method read, but refuses an archived repository.
 func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error) {
 	client, err := s.read(ctx, key)
 	if err == nil {
@@ -121,8 +121,8 @@ func (s *sites) describe(ctx context.Context, forge forges.Forge, repo engine.Re
 	}, info.Archived, nil
 }
 
-// learn reads a repository from its forge and stores it. If the settings list the name that it was asked by, it stays
-// served through later renames. If that name still refers to another repository, learn returns the other one.
+// learn reads a repository from its forge and stores it. If the settings list the requested name, the repository stays
+// served through later renames. If that name still refers to another repository, learn returns that one instead.
 func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
 	known, err := s.askAndNote(ctx, forge, repo)
 	if err != nil {
@@ -143,7 +143,7 @@ func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo)
 		conflict = nameTaken(repo, keeper.Repo)
 	}
 	err = s.db.InTx(ctx, func(tx *sql.Tx) error {
-		if kept && s.serves(asked.Repo) { // under another listed name
+		if kept && s.serves(asked.Repo) { // the new owner of the name is listed under another name too
 			if err := s.repos.Upsert(ctx, tx, asked); err != nil {
 				return err
 			}

@@ -44,7 +44,7 @@ func TestWhatIsServedIsToldWhileACloneOpens(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 42, Owner: "acme", Name: "platform"}
 	opening := &opened{}
-	opening.mu.Lock() // for as long as git takes
+	opening.mu.Lock() // simulates a slow git clone
 	s := &sites{
 		config: &config.Config{StateDir: t.TempDir(), GitHub: config.Forge{WebURL: "https://github.com"}, Repositories: []string{"acme/infra"}},
 		clones: newClones(t.TempDir(), ""),
@@ -80,8 +80,7 @@ func nowhere(instance engine.Instance) *connection {
 	}}
 }
 
-// One replica learned what a listed name stands for, then the repository was
-// renamed, and another one works on it.
+// One replica resolves a listed name, the repository is renamed, and another replica must still serve it.
 func TestWhatAnotherReplicaLearnedOfTheAllowListCountsHere(t *testing.T) {
 	t.Parallel()
 	d := sqltest.Open(t)

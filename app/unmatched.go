@@ -70,7 +70,7 @@ func (c *settingsCheck) known(ctx context.Context, entries []selectors.Entry) (s
 		if envs, roots := known.Needs(entries, served.Repo); envs {
 			var readErr error
 			served.Envs, readErr = c.envsOf(ctx, repo, roots)
-			served.Unread = readErr != nil // its statuses say why
+			served.Unread = readErr != nil // the repository's statuses report the error
 		}
 		known.Served = append(known.Served, served)
 	}
@@ -117,7 +117,7 @@ func (c *settingsCheck) envsOf(ctx context.Context, repo store.Repo, withRoots b
 	}
 	var projects []project.Project
 	if withRoots {
-		projects, _ = c.projectsAt(ctx, client, tip) // without them, its roots count as not known
+		projects, _ = c.projectsAt(ctx, client, tip) // on an error, the roots count as unknown
 	}
 	envs := selectors.EnvsOf(d, projects, c.config.DefaultEnv)
 	c.envs[repo.Key()] = envsAt{tip, envs}

@@ -19,7 +19,7 @@ type ApplyJob struct {
 // JobRun is a workflow run or a pipeline. A later one has a higher ID.
 type JobRun struct {
 	ID      int64
-	Running bool // or queued
+	Running bool // also true while queued
 	URL     string
 }
 

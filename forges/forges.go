@@ -190,11 +190,9 @@ const (
 	Refused Reaction = "confused"
 )
 
-// Comments reads comments people wrote and answers them. React returns
-// ErrNotSupported where the place takes none (a review body); the caller
-// replies instead. Reply posts one new comment where the ref stands, and
-// FindReply looks there for one of our own that starts with marker; ErrNotFound
-// if none.
+// Comments reads and answers people's comments. React returns ErrNotSupported for a comment that takes no reactions,
+// such as a review body; the caller replies instead. Reply posts one new comment beside the given one. FindReply looks
+// there for one by chant that starts with marker, and returns ErrNotFound if there is none.
 type Comments interface {
 	Comment(ctx context.Context, repo engine.Repo, ref engine.CommentRef) (Comment, error)
 	// RecentComments lists comments and review bodies of a pull request, for

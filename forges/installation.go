@@ -26,7 +26,7 @@ type Inspector interface {
 	Protection(ctx context.Context, repo engine.Repo, ref string) (Protection, error)
 }
 
-// ErrNeedsPaidPlan means that the repository's plan has no rules for refs, so that none is protected.
+// ErrNeedsPaidPlan means that the repository's pricing plan has no rules for refs, so that none is protected.
 var ErrNeedsPaidPlan = errors.New("the repository's plan cannot protect branches or tags")
 
 // Access is a permission, role, scope or version.

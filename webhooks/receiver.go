@@ -17,8 +17,8 @@ import (
 // above 25 MB.
 const MaxBody = 25 << 20
 
-// eagerBody is how much is allocated on the word of a Content-Length header
-// alone; a larger body grows as it arrives.
+// eagerBody is the most that is allocated in advance for a Content-Length. The buffer of a larger body grows as it
+// arrives.
 const eagerBody = 1 << 20
 
 // Answer is the JSON body of every reply.
@@ -66,8 +66,7 @@ type receiver struct {
 	now     func() time.Time
 }
 
-// fault is an error with the status it is answered with. Only its reason is
-// shown to the caller; err, where there is more to say, to the log.
+// fault is an error with its HTTP status. The client sees only the reason; err, if any, goes to the log.
 type fault struct {
 	status int
 	reason string
@@ -131,7 +130,7 @@ func release(buf *bytes.Buffer) {
 	}
 }
 
-// readBody reads the body into buf; what it returns is buf's.
+// readBody reads the body into buf. The result shares buf's memory.
 func readBody(buf *bytes.Buffer, w http.ResponseWriter, req *http.Request) ([]byte, error) {
 	tooLarge := &fault{http.StatusRequestEntityTooLarge, fmt.Sprintf("the body is larger than %d bytes", MaxBody), nil}
 	if req.ContentLength > MaxBody {

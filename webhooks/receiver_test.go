@@ -46,7 +46,7 @@ func (b *inbox) Accept(_ context.Context, d webhooks.Delivery) (bool, error) {
 			return false, nil
 		}
 	}
-	d.Body = bytes.Clone(d.Body) // the receiver takes its buffer back
+	d.Body = bytes.Clone(d.Body) // the receiver reuses its buffer
 	b.got = append(b.got, d)
 	return true, nil
 }
@@ -105,7 +105,6 @@ func TestADeliveryIsStoredAsItCame(t *testing.T) {
 	}
 }
 
-// The-PR-Agent/pr-agent#3373.
 func TestTheSameDeliveryTwiceIsAcceptedOnce(t *testing.T) {
 	t.Parallel()
 	b := &inbox{}

@@ -131,7 +131,7 @@ func TestMixedHeadersAreRefusedByName(t *testing.T) {
 	}
 }
 
-// An endpoint that is asked without any forge's header has nothing to name.
+// A request without any forge's headers is refused as unsigned, not as misrouted.
 func TestADeliveryOfNobodyIsUnsignedEverywhere(t *testing.T) {
 	t.Parallel()
 	for route, dec := range decoders(t) {

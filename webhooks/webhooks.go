@@ -38,10 +38,9 @@ type Delivery struct {
 	Decoded    engine.Event // never nil
 }
 
-// Inbox keeps deliveries. Accept returns only when the delivery is durable. It
-// stores an event that is engine.Ignored with its reason and queues no work for
-// it. fresh is false when the GUID is known; then nothing was done. The body is
-// the caller's again once Accept returns. Accept is safe for concurrent use.
+// Inbox keeps deliveries. Accept returns only when the delivery is durable. It stores an event that is engine.Ignored
+// with its reason and queues no work for it. fresh is false when the GUID is known; then nothing was done. The caller
+// may reuse the body once Accept returns. Accept is safe for concurrent use.
 type Inbox interface {
 	Accept(ctx context.Context, d Delivery) (fresh bool, err error)
 }
@@ -69,7 +68,7 @@ var ErrSignature = errors.New("signature does not match any configured secret")
 // came to. Nothing was verified.
 type MisroutedError struct {
 	Route, Sender engine.ForgeKind
-	Fields        string // of the header, that tell the sender
+	Fields        string // the header fields that identify the sender
 }
 
 func (e *MisroutedError) Error() string {

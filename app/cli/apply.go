@@ -32,7 +32,7 @@ type ApplyOptions struct {
 	IfDue         bool   `env:"CHANT_IF_DUE" help:"Do nothing if an apply job already ran for this commit and there is no new approval. For scheduled jobs."`
 	OnlyProject   bool   `help:"Record merges only for the project in the working directory, not for all workspace members."`
 
-	served bool // by ci serve
+	served bool // set when chant ci serve runs the stage
 	// onStop calls a function when ci serve is told to stop. It is nil for other commands.
 	onStop func(func()) (remove func() bool)
 }
@@ -93,7 +93,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 			return undeclared(d.File, where.branch)
 		}
 		in.Commit = ""
-	case found != nil: // it is known before anything can fail
+	case found != nil: // report the commit before anything can fail
 		if err := found(commit); err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 			return err
 		}
 	}
-	in.IfDue = in.IfDue || len(codes) > 0 // a job for a repair retries no failed root
+	in.IfDue = in.IfDue || len(codes) > 0 // a job that ran a repair must not also retry failed roots
 	return h.withRepairs(codes, h.applyMerges(ctx, c, st, in, o, where, runs.notIsolated()))
 }
 
@@ -134,7 +134,7 @@ func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in
 		return cmp.Or(applying.MarkPaused(ctx, in), steps.Err())
 	}
 	if o.Wave > 0 && !errors.Is(err, applying.ErrNotDue) {
-		err = refusedIsFailed(err) // a wave that its record does not let go on
+		err = refusedIsFailed(err) // the resume record may forbid this wave; that is a failure
 	}
 	if a == nil {
 		return err
@@ -169,7 +169,7 @@ func someCommit(rev string) bool {
 // applyUntilSettled applies, and applies again at once whenever the stage says that a fresh plan is due, because a root
 // had to wait for an output. The stage limits the repeats.
 func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput) (*applying.Apply, error) {
-	var before []string // components applied by earlier passes
+	var before []string // components applied before planning again
 	for {
 		dir, remove, err := c.runDir()
 		if err != nil {
@@ -185,9 +185,9 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Sta
 		if err != nil || !a.Fresh {
 			return a, err
 		}
-		repository.SetSnapshot(in.Client, nil) // the next run follows this one's attempt
+		repository.SetSnapshot(in.Client, nil) // read the ledger again, to see the attempt that just ended
 		in.Earlier, in.Resume = a, nil
-		if in.Wave > 1 { // which goes on with nothing else
+		if in.Wave > 1 { // a wave after the first needs a resume record to start
 			r := a.ResumeRecord()
 			in.Resume = &r
 		}
@@ -213,7 +213,7 @@ func resumed(r *report.Report, before []string) []string {
 	return before
 }
 
-// appliedBy appends to before the components in which an apply has applied a root.
+// appliedBy returns before, plus the components in which the apply a has applied a root.
 func appliedBy(a *applying.Apply, before []string) []string {
 	passes := a.Passes()
 	for _, member := range a.State.Order {
@@ -235,14 +235,14 @@ func freshReason(a *applying.Apply) string {
 	return passes.Halted()
 }
 
-// interrupted says in the report how far an apply came that ended in an error.
+// interrupted marks the report as failed, and adds the progress that the apply made before its error.
 func interrupted(r *report.Report, p run.Passes, failure error) {
 	r.Take(p)
 	r.Status, r.Message = report.Failed, failure.Error()
 }
 
 func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o ApplyOptions, where target, a *applying.Apply, failure error, notIsolated bool) error {
-	if a.PastLastWave() { // what the others came to is said already
+	if a.PastLastWave() { // no wave is left, and earlier jobs have reported theirs
 		h.out().sayf("%s", a.Report.Message)
 		return failure
 	}
@@ -253,13 +253,13 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 		h.out().warnf("%s", w)
 	}
 	r := h.poster(where, o.served, notIsolated)
-	r.Stage = st // telling a reverted merge may need a checkout
+	r.Stage = st // detecting a reverted merge may need a checkout
 	result := r.CI().ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
 	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.process().variableWarnings(o.Run.PassEnv)
 	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: result.Note}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		again := sameCommand
-		if o.served { // a poll does not retry
+		if o.served { // the poller does not retry a failed apply by itself
 			again = "comment `chant apply`, or run `chant ci serve --once --rerun-failed` with your usual flags"
 		}
 		h.out().progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse), again))
@@ -273,7 +273,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	if err := h.process().keepPass(o.Output, a); err != nil {
 		return errors.Join(failure, err)
 	}
-	if c.client.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
+	if c.client.Forge != nil && !applying.WaveSkipped(a) { // a skipped wave must not replace an earlier wave's note
 		r.CI().Publish(ctx, c.client, slices.Concat(runview.Pulls(a)), result)
 	}
 	err := h.out().conclude(o.CommonOptions, out)

@@ -84,8 +84,8 @@ func (proc process) person(j job) (string, error) {
 	return "", errors.New("cannot determine your account: pass --approver, such as github:alice, or set GITHUB_ACTOR")
 }
 
-// projectOfOp returns the workspace project that an op belongs to: the one that --member names, or else the one whose name
-// ends the op's.
+// projectOfOp returns the workspace project of an op, the first argument of chant approve, such as pr-12. That is the
+// project that --member names, or else the one whose name ends the op.
 func projectOfOp(d *project.Declaration, op, flag string) (string, error) {
 	for _, m := range d.ListedProjects {
 		if m.Kind != "chant" || m.Dir == "." {
@@ -192,7 +192,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	if o.Sign.Set || in.Declaration.Identity != nil { // the signers may have changed since the last fetch
 		for _, e := range in.Declaration.Envs("") {
-			_ = c.client.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate checks again
+			_ = c.client.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate verifies the signature again
 		}
 		in.Declaration, err = c.atBase(ctx)
 		if err != nil {
@@ -209,7 +209,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	done, err := approving.Approve(ctx, h.newStage(), in)
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
-		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1
+		return &ExitError{Code: Failed, Err: refusal} // a refused approval exits with 1, not 3
 	}
 	if err != nil {
 		return err
@@ -282,8 +282,8 @@ func (h *Host) pushed(w ledger.Written, c *checkout) {
 	}
 }
 
-// shown reads a plan from a report directory, with what the approver was shown beside it. It returns nothing if there is
-// no such directory.
+// shown reads a report directory's change set, and the further details that the approver saw. It returns a nil document
+// if the directory has no change set.
 func (proc process) shown(dir string) (*changeset.Document, guards.Shown, error) {
 	var shown guards.Shown
 	text, err := os.ReadFile(filepath.Join(proc.path(dir), changeSet))

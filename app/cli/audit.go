@@ -221,7 +221,7 @@ func (term printer) printApprovals(approvals []auditing.Approval) {
 	}
 }
 
-// printCentral also names the rules that only the previous apply had.
+// printCentral prints the server's rules that held for an apply, and those that held only for the previous one.
 func (term printer) printCentral(rules, before []project.CentralRule) {
 	for _, old := range before {
 		if !slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.Name == old.Name }) {

@@ -28,7 +28,7 @@ func (term printer) printChanges(r report.Report, member, indent string) {
 	term.printDetails(r, member)
 }
 
-// planAt returns the plan at the gate of a round or a wave. It is empty unless the gate waits.
+// planAt returns the plan that waits at the gate of a round or a wave. It is empty unless the gate waits.
 func planAt(asked []note.Asked, gate string, status report.WaveStatus) report.Report {
 	i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == gate })
 	if i < 0 || status != report.WaveWaiting {
@@ -39,7 +39,7 @@ func planAt(asked []note.Asked, gate string, status report.WaveStatus) report.Re
 
 const toApprove = "to approve it: "
 
-// sayOffer prints what a plan destroys and runs, and then the line that approves it.
+// sayOffer prints what a plan destroys and runs, and then the command that approves it.
 func (term printer) sayOffer(indent, label string, o note.Offer) {
 	term.sayHighlights(indent, o)
 	term.sayf("%s%s%s", indent, label, o.Command())
@@ -51,7 +51,7 @@ func (term printer) sayHighlights(indent string, o note.Offer) {
 	}
 }
 
-// offerAt joins an approve line with the plan at its gate. known is false if asked lacks that plan.
+// offerAt pairs an approve command with the plan at its gate. known is false if asked lacks that plan.
 func offerAt(asked []note.Asked, line report.Line) (_ note.Offer, known bool) {
 	i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == line.Gate })
 	if i < 0 {

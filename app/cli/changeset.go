@@ -163,7 +163,7 @@ type ComposeOptions struct {
 // Compose prints the document that joins parts.
 func Compose(h *Host, o ComposeOptions) error {
 	var parts []changeset.Part
-	origin := map[string]string{} // by member
+	origin := map[string]string{} // the input file of each member
 	for _, file := range o.Files {
 		data, err := h.input(file)
 		if err != nil {

@@ -24,16 +24,15 @@ type checkout struct {
 	client *repository.Client
 	job    job
 	top    string // directory that holds .git
-	// state is where runs keep their files: inside the git directory all
-	// worktrees share, so that no commit, artifact or planned code holds it.
+	// state is the directory for the files of runs. It is inside the git directory that all worktrees share, so that it
+	// is in no commit or artifact, and planned code cannot see it.
 	state string
 	rel   string // working directory below top, slash-separated, "." at top
 	// shallow says why a shallow clone could not be deepened.
 	shallow error
 }
 
-// name is the repository as people know it: as the forge or the job has it, else by
-// the directory it is checked out to.
+// name returns the repository's name from the forge or the CI job, or else the name of the checkout's directory.
 func (c *checkout) name() string {
 	for _, repo := range []engine.Repo{c.client.Repo, c.job.repo} {
 		if repo.Owner != "" && repo.Name != "" {
@@ -43,8 +42,8 @@ func (c *checkout) name() string {
 	return filepath.Base(c.top)
 }
 
-// open opens the repository around the working directory. The forge is left
-// out; kind is its family, "" to tell by the environment.
+// open opens the repository around the working directory, without connecting to the forge. kind is the type of forge,
+// such as "github", or "" to detect it from environment variables.
 func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err := checkForge(kind); err != nil {
 		return nil, err
@@ -201,8 +200,8 @@ func (c *checkout) resolve(ctx context.Context, rev string) (string, error) {
 	return sha, nil
 }
 
-// atBase reads the declaration that binds approvals: of the remote's default
-// branch, else of main or master, else of HEAD.
+// atBase reads the declaration whose rules govern approvals: that of the remote's default branch, else of main or
+// master, else of HEAD.
 func (c *checkout) atBase(ctx context.Context) (*project.Declaration, error) {
 	revs := []string{"refs/heads/main", "refs/heads/master", "HEAD"}
 	if remote := c.client.Clone.Remote(); remote != "" {

@@ -62,7 +62,8 @@ func TestASecondTokenRetiresTheFirstNote(t *testing.T) {
 	w.commentJob(p, "", "")
 	w.shows(p, ": approved by `alice`")
 
-	// Until a plan job runs, a second note closes the gate, and the reply says how to open it.
+	// Until a plan job runs, a second comment with the note's marker closes the gate, and the reply says how to open
+	// it.
 	w.say("bob", p, "<!-- chant-pr:prod -->")
 	w.say("bob", p, line)
 	w.commentJob(p, "", "")

@@ -25,7 +25,7 @@ func (h *Host) Control(ctx context.Context, o RunOptions, follow FollowOptions, 
 	signal := runctl.NewSignal(ctx)
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
-	stderr := h.Stderr // the command may replace it
+	stderr := h.Stderr // the command may replace h.Stderr
 	defer context.AfterFunc(ctx, func() {
 		signal.Cancel("a signal")
 		if steps.running.Load() > 0 && !follow.ProgressJSON {
@@ -63,8 +63,8 @@ func (o RunOptions) checkControls(follow FollowOptions) error {
 	return nil
 }
 
-// stepPrinter counts running steps and prints the output of plans. That of applies is
-// printed as progress.
+// stepPrinter counts running steps and prints the output of plans. The output of applies is printed as progress
+// instead.
 type stepPrinter struct {
 	host      *Host
 	showPlans bool

@@ -114,14 +114,14 @@ func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, c
 	return t, t.pickEnv()
 }
 
-// warn says what a person should know before components run.
+// warn prints the warnings that a user should see before components run.
 func (d *deployment) warn(h *Host) {
 	if d.AppliesOnMerge() {
 		h.out().warnf("merges also apply to %s automatically; this run is not added to their record", d.env)
 	}
 }
 
-// deployResult is a rollout as JSON.
+// deployResult is the JSON result of a deployment.
 type deployResult struct {
 	Release          *releaseResult                     `json:"release,omitempty"`
 	Plan             fanout.Plan                        `json:"plan"`
@@ -130,7 +130,7 @@ type deployResult struct {
 	Completed        []string                           `json:"completed"`
 	Failed           []string                           `json:"failed"`
 	Blocked          []fanout.Skip                      `json:"blocked"`
-	ComponentOutputs map[string]map[string]digest.Value `json:"componentOutputs,omitzero"` // sensitive ones left out; of no promote
+	ComponentOutputs map[string]map[string]digest.Value `json:"componentOutputs,omitzero"` // no secrets; unset for a promote
 	Gate             *waitingAt                         `json:"gate,omitempty"`
 	Waves            []fanout.Wave                      `json:"waves,omitempty"`
 	Groups           []report.Group                     `json:"groups,omitempty"`
@@ -141,25 +141,25 @@ type deployResult struct {
 type waitingAt struct {
 	guards.GateAnswer
 
-	Approve string `json:"approve"` // "" where no approval opens it
+	Approve string `json:"approve"` // "" if no approval can open the gate
 }
 
-// ended is a rollout that is over.
+// ended is the result of a finished deployment.
 type ended struct {
 	options DeployOptions
 	run     *fanout.Run
 	out     executor.Rollout
-	from    string // directory of the plans that wait
+	from    string // directory of the plans that wait for approval
 	// plans has, by digest, the directory of each plan that waits at a component's gate.
 	plans   map[string]string
-	release *releaseResult // of a promote
-	waits   []waitingAt    // at gates of the whole, of rounds and of waves
-	left    []string       // not reached, by what stops after a failure
+	release *releaseResult // nil unless the command is promote
+	waits   []waitingAt    // closed gates of the whole run, of rounds and of waves
+	left    []string       // components not started because an earlier one failed
 	failure error
-	what    string // what ran, for people
+	what    string // names the run in messages
 }
 
-// finishDeploy says how a rollout ended and turns it into an exit code.
+// finishDeploy prints the result of a deployment, and turns it into an exit code.
 func (h *Host) finishDeploy(e ended) error {
 	if e.failure != nil {
 		e.out.Status = fanout.Fail
@@ -192,7 +192,7 @@ func (h *Host) finishDeploy(e ended) error {
 		h.out().progress(toGoOn(approvable(waiting), sameCommand))
 		return &ExitError{Code: Failed}
 	case e.out.Status == fanout.Gated:
-		if e.release == nil { // of which a wave may be over that has not opened all gates
+		if e.release == nil { // not for a promote, which may have finished its wave with later gates still closed
 			h.out().progress("to resume, get the missing approvals and run the same command again")
 		}
 		return &ExitError{Code: Refused}
@@ -240,7 +240,7 @@ func (term printer) compact(v any) error {
 	return nil
 }
 
-// gatesOf returns the closed gates of a rollout: first those of the whole run or its wave, then those of components.
+// gatesOf returns the closed gates of a deployment: first those of the whole run or its wave, then those of components.
 func gatesOf(e ended) []waitingAt {
 	waiting := slices.Clone(e.waits)
 	at := func(g *guards.GateAnswer, from string) {
@@ -270,14 +270,15 @@ func approveLine(g guards.GateAnswer, from string) string {
 	return guards.Offer(g, from).Command()
 }
 
-// changeLine completes the approve line of a green commit's gate with the directory of its plans, and whether to sign.
+// changeLine completes the approve command of a green commit's gate with the directory of its plans, and the signing
+// flags.
 func changeLine(line report.Line, from, signFlags string) report.Line {
 	line.From, line.Sign = from, signFlags != ""
 	return line
 }
 
-// keepWaiting writes the plans of a waiting wave or round to dir, where an approver can read them and pass them to
-// --from.
+// keepWaiting writes the plans of a wave or round that waits for approval to dir, where an approver can read them and
+// pass them to --from.
 func (proc process) keepWaiting(dir string, doc *changeset.Document, what guards.Shown) error {
 	shown, err := json.MarshalIndent(what, "", "  ")
 	if err != nil {

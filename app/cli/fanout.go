@@ -16,8 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// The directories where plans are left that wait for an approval, unless --output says
-// otherwise.
+// The default directories for plans that wait for an approval. --output overrides them.
 const (
 	pullDir    = ".chant/pr"
 	fanOutDir  = ".chant/fan-out"
@@ -137,7 +136,7 @@ func (proc process) changedBy(ctx context.Context, d *deployment, o FanOutOption
 	return affected.Select(d.Components())
 }
 
-// sayPlan says what will run and what will not.
+// sayPlan prints which components will run, and which will not.
 func (term printer) sayPlan(run *fanout.Run) {
 	p := run.Plan
 	count := map[fanout.Reason]int{}
@@ -173,7 +172,7 @@ func (term printer) sayNotRunning(not []fanout.Skip) {
 	}
 }
 
-// sayEnd says how a rollout ended.
+// sayEnd prints the result of a deployment.
 func (h *Host) sayEnd(e ended, waiting []waitingAt) {
 	run, out := e.run, e.out
 	applied, failed, blocked := run.Of(fanout.OK), run.Of(fanout.Fail), run.Blocked()

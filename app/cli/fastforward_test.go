@@ -54,7 +54,7 @@ func TestTickTagsAndRevokesOldFastForwards(t *testing.T) {
 	w.check(first, "failure")
 	w.ticks("ci/revoked/" + first)
 
-	// The window of a tag ends too.
+	// After 25 hours, a failed check no longer revokes a green tag.
 	w.forge.Advance(25 * time.Hour)
 	w.check(second, "failure")
 	w.ticks()

@@ -34,8 +34,8 @@ type outcome struct {
 	document []byte
 	shown    guards.Shown
 	note     note.Input
-	forge    engine.ForgeKind // whose notes hold how much
-	env      string           // of the approve line, where the gate does not imply the environment
+	forge    engine.ForgeKind // decides the size limit of the note
+	env      string           // for the approve command, if the gate does not imply the environment
 }
 
 // write leaves the files of an outcome in a directory.
@@ -144,13 +144,13 @@ func (term printer) conclude(o CommonOptions, out outcome) error {
 func (term printer) summary(out outcome, dir string) {
 	r, unenforced := out.report, out.note.Ask.Unenforced
 	counted := r
-	if out.note.Report.Stage == report.Apply { // the note also counts later waves and earlier passes
+	if out.note.Report.Stage == report.Apply { // the note's report also counts later waves and earlier plans
 		counted = out.note.Report
 	}
 	_, said := note.Status(counted)
 	message := r.Message
 	if message != "" && strings.HasSuffix(said, message) {
-		said, message = message, "" // the status says nothing more
+		said, message = message, "" // print the message once, in place of the status
 	}
 	if !strings.HasPrefix(said, string(r.Status)+":") {
 		said = string(r.Status) + ": " + said
@@ -159,7 +159,7 @@ func (term printer) summary(out outcome, dir string) {
 		said += " (not counting earlier runs)"
 	}
 	term.sayf("%s", said)
-	if r.Resumed != nil { // before a message that nothing of this plan was applied
+	if r.Resumed != nil { // print this first: the message may say that nothing was applied
 		term.sayf("applied before this plan was made: %s", strings.Join(r.Resumed.Applied, ", "))
 	}
 	for _, hotfix := range cmp.Or(r.Green, &report.Green{}).Hotfixes {
@@ -168,7 +168,7 @@ func (term printer) summary(out outcome, dir string) {
 			term.sayOffer("", "only if "+hotfix.Component+" is a hotfix that cannot wait: ", o)
 		}
 	}
-	if o, known := offerAt(out.note.Asked, r.Line()); known && r.Status == report.Refused { // the message has its line
+	if o, known := offerAt(out.note.Asked, r.Line()); known && r.Status == report.Refused { // r.Message has the command
 		term.sayHighlights("", o)
 	}
 	if message != "" {

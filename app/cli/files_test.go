@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// A job's page shows the note that the pull request shows, one a stage, beside
-// what earlier steps wrote; it never decides how a stage ends.
+// A job's summary page gets the note of each stage, after what earlier steps wrote. Writing it never affects the
+// stage's result.
 func TestTheNoteOfAStageIsAppendedToTheJobsSummary(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

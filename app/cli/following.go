@@ -32,7 +32,7 @@ type following struct {
 	asJSON bool
 	posts  *posts // nil for none
 	body   reports.Body
-	passes int        // events of the applies before this one, when it plans again
+	passes int        // number of events from before the apply planned again
 	table  *liveTable // nil where standard error is no terminal
 }
 
@@ -77,13 +77,12 @@ func settles(e run.Event) bool {
 	return e.Type == "component-done" || e.Type == "wave-done" || e.Type == "run-done"
 }
 
-// say prints one event: a JSON line, or a line where a wave starts or a component
-// settles.
+// say prints one event as JSON, or else as text if a wave starts or a component finishes.
 func (f *following) say(e run.Event) {
 	switch {
 	case f.asJSON:
 		f.host.out().event(e)
-	case f.table != nil: // shows it
+	case f.table != nil: // the table shows the event
 	case e.Type == "wave-start":
 		f.host.out().progress(fmt.Sprintf("wave %d starts", e.Wave))
 	case e.Type == "component-done" && e.BlockedBy != "":
@@ -140,7 +139,7 @@ func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyI
 		f.table = liveTableOn(h.Stderr, h.process().env("TERM"), h.Now)
 	}
 	if f.table != nil {
-		h.Stderr = f.table // what is said meanwhile stands above it
+		h.Stderr = f.table // other output then appears above the table
 	}
 	kept.next, in.Journal, in.Resume = f, kept, kept.record
 	if o.ProgressJSON {
@@ -160,7 +159,8 @@ func (h *Host) follow(ctx context.Context, o FollowOptions, b reports.Run) *foll
 	return f
 }
 
-// onlyWarnings replaces progress under --progress-json, for commands that have no report for their warnings.
+// onlyWarnings is the progress function under --progress-json. It prints only warnings, for commands that have no
+// report to put them in.
 func (term printer) onlyWarnings(line string) {
 	if strings.HasPrefix(line, "warning: ") {
 		term.progress(line)
@@ -176,7 +176,7 @@ type posts struct {
 	host *Host
 	url  string
 	wait time.Duration
-	due  chan reports.Body // one: a later one replaces it
+	due  chan reports.Body // holds one report; a newer one replaces it
 	done chan struct{}
 }
 

@@ -111,7 +111,7 @@ func TestAReportThatFailsIsAWarning(t *testing.T) {
 	}
 }
 
-// An apply never waits for whoever is told of it, and its end only for a bounded time.
+// An apply's steps never wait for the server that gets its reports, and its end waits only for a limited time.
 func TestAReportThatIsNeverAnsweredDelaysNoStepAndNotTheEnd(t *testing.T) {
 	t.Parallel()
 	over := make(chan struct{})
@@ -120,13 +120,13 @@ func TestAReportThatIsNeverAnsweredDelaysNoStepAndNotTheEnd(t *testing.T) {
 	var lines shared
 	f := (&Host{Stderr: &lines}).follow(t.Context(), FollowOptions{ReportURL: server.URL, ProgressJSON: true}, reports.Run{})
 	f.posts.wait = 100 * time.Millisecond
-	followedApply(t, f) // returns: no step waited, and the end gave up
+	followedApply(t, f) // returns although the server never answers
 	if !strings.Contains(lines.String(), "warning: the progress could not be reported") || !strings.Contains(lines.String(), "deadline exceeded") {
 		t.Errorf("said %s", lines.String())
 	}
 }
 
-// shared is written by the apply and by whoever reports it.
+// shared is a buffer that both the apply and its reporter write to.
 type shared struct {
 	mu   sync.Mutex
 	text bytes.Buffer
@@ -144,8 +144,7 @@ func (s *shared) String() string {
 	return s.text.String()
 }
 
-// The page that lists reported runs tells them apart by it, also where no forge was
-// asked.
+// The list of reported runs needs the repository's name, even if the command has no forge.
 func TestAReportNamesTheRepositoryWithoutAForge(t *testing.T) {
 	t.Parallel()
 	named := engine.Repo{Owner: "acme", Name: "infra"}

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges/gitlab"
 )
 
-// checkForge refuses forges we do not speak to.
+// checkForge refuses an unsupported kind of forge.
 func checkForge(kind string) error {
 	switch engine.ForgeKind(kind) {
 	case "", engine.GitHub, engine.GitLab, engine.Forgejo:
@@ -30,16 +30,16 @@ type job struct {
 	repo   engine.Repo // by owner and name, on GitLab by its number too
 	server string      // web address of the forge
 	api    string      // address of the REST API, "" for the usual one
-	actor  string      // login of who caused it
+	actor  string      // login of the user who started the job
 	url    string      // page of the job's run
 	number int         // pull request whose job this is, 0 for none
-	// merged: the checkout is the forge's own merge of the pull request.
+	// merged reports that the checkout is the forge's own merge commit of the pull request.
 	merged  bool
 	pullURL string // page of the pull request
 	base    string // branch the pull request is for
 }
 
-// job reads the environment. kind is the forge's, "" to tell by the environment.
+// job reads the CI job's environment variables. kind is the type of forge, or "" to detect it from them.
 func (proc process) job(kind string) (job, error) {
 	switch engine.ForgeKind(kind) {
 	case engine.GitHub, engine.Forgejo:
@@ -56,8 +56,8 @@ func (proc process) job(kind string) (job, error) {
 	return proc.actionsJob(engine.GitHub)
 }
 
-// ofForgejo reports whether an API's URL ends in /api/v1, as Forgejo's does and GitHub's never does. Taken for GitHub, it
-// would name no pull request for a merge, and the merge would be recorded without one.
+// ofForgejo reports whether an API's URL ends in /api/v1, as Forgejo's does and GitHub's never does. If Forgejo were
+// mistaken for GitHub, chant would find no pull request for a merge, and record the merge without one.
 func ofForgejo(api string) bool {
 	return strings.HasSuffix(strings.TrimSuffix(api, "/"), "/api/v1")
 }
@@ -127,8 +127,8 @@ func (proc process) gitlabJob() (job, error) {
 	return j, nil
 }
 
-// address returns the forge's web URL from a variable. If that is unset, it returns the API's URL, so that accounts are
-// not attributed to another server, or usual if the API is unknown or api.github.com.
+// address returns the forge's web URL from the variable name. If that is unset, it returns api, so that accounts are
+// not attributed to another server. If api is empty or api.github.com, it returns usual.
 func (proc process) address(name, api, usual string) (*url.URL, error) {
 	text := proc.env(name)
 	if text == "" {
@@ -231,7 +231,7 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 	return all.For(ctx, j.repo)
 }
 
-// login names the account of a job's or an app's token, which may not ask who it is.
+// login returns the account name for a job's or an app's token, because such a token cannot ask the forge who it is.
 func (proc process) login(from, token string) string {
 	ofJob := from != "CHANT_FORGE_TOKEN" || token == proc.env("GITHUB_TOKEN")
 	if proc.env("GITHUB_ACTIONS") == "true" && ofJob && strings.HasPrefix(token, "ghs_") {

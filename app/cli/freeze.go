@@ -49,7 +49,8 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	for _, line := range lines {
 		h.out().sayf("%s", line)
 	}
-	if role, _ := repository.ServerRole(ctx, c.client, o.Env); err == nil && ends && role != custody.None { // the write has just read that ledger
+	// Ignore ServerRole's error, because the write has just read the same ledger.
+	if role, _ := repository.ServerRole(ctx, c.client, o.Env); err == nil && ends && role != custody.None {
 		h.out().warnf("the server will not count this and restores the freeze, because it cannot tell who ran the command; post `chant unfreeze %s` as a comment on a pull request", strings.Join(append([]string{o.Env}, o.Roots...), " "))
 	}
 	if err == nil && c.client.Clone.Remote() == "" {

@@ -48,8 +48,8 @@ type waitingGates struct {
 	Malformed int           `json:"malformed"` // lines of the ledger that were skipped
 }
 
-// notLooked is printed with the list of gates, because the ledger has no record of a pull request before it is approved
-// or merged.
+// notLooked is printed with the list of gates to say that it omits open pull requests. The ledger has no record of a
+// pull request before it is approved or merged.
 const notLooked = "open pull requests are not listed; see their notes for the plan and the approve command"
 
 // Gates lists every gate that waits, by reading every gate file of the ledger.
@@ -196,13 +196,13 @@ func passedByRoot(snap *ledger.Snapshot, prefix, projectName string, holds recor
 	})
 }
 
-// approveLineOf returns the approve line of a waiting gate, with the directory of its plans. It omits the environment for
-// a pull request or a green commit, whose op and gate are enough to find it.
+// approveLineOf returns the approve command of a waiting gate, with the directory of its plans. It omits the
+// environment for a pull request or a green commit, because the command's other arguments identify the gate.
 func (proc process) approveLineOf(line report.Line) report.Line {
 	line.From = proc.planDir(line.Digest)
 	if project.OfChange(line.Op) {
 		line.Env = ""
-		if line.From == pullDir { // which approve takes by itself
+		if line.From == pullDir { // the default of chant approve --from
 			line.From = ""
 		}
 	} else if line.From == "" && documented(line.Op, line.Gate) {
@@ -211,8 +211,8 @@ func (proc process) approveLineOf(line report.Line) report.Line {
 	return line
 }
 
-// planDir returns the usual report directory that has the plans with a digest, or "". It has to search, because a digest
-// does not show whether it is one of plans.
+// planDir searches the default report directories for the plans with a digest, and returns "" if none has them. A
+// digest alone does not show whether it belongs to a change set.
 func (proc process) planDir(d digest.Digest) string {
 	for _, dir := range []string{pullDir, fanOutDir, releaseDir} {
 		plans := os.DirFS(proc.path(dir))

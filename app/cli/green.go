@@ -37,8 +37,7 @@ type tickTag struct {
 	Commit string `json:"commit"`
 }
 
-// Tick judges the commits of the green branch by their checks and pushes the
-// tags due. The declaration at the branch's tip is the one judged by.
+// Tick tags the commits whose required checks have passed. It takes the rules from the declaration at the branch's tip.
 func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	c, err := h.open(ctx, o.Forge)
 	if err == nil {
@@ -77,8 +76,8 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	return h.process().withRulesetHint(withTokenHint(err))
 }
 
-// withTokenHint says what to do where GitHub refuses a tag on a commit that
-// changes workflows, which a job's own token may not push.
+// withTokenHint adds advice to the error if GitHub refuses a tag on a commit that changes workflows. A job's own token
+// may not push such a tag.
 func withTokenHint(err error) error {
 	var rejected *git.Rejected
 	if errors.As(err, &rejected) && strings.Contains(err.Error(), "workflows") {
@@ -130,7 +129,7 @@ func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
 	return d, nil
 }
 
-// trackedRef is where the branch stands as the remote was last seen.
+// trackedRef returns the remote-tracking ref of a branch.
 func (c *checkout) trackedRef(branch string) string {
 	if remote := c.client.Clone.Remote(); remote != "" {
 		return "refs/remotes/" + remote + "/" + branch
@@ -264,8 +263,7 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 	return out, err
 }
 
-// declared reads the declaration nearest to the working directory, as it lies
-// in the checkout.
+// declared reads the declaration nearest to the working directory from the files on disk.
 func (proc process) declared(c *checkout) (d *project.Declaration, root string, err error) {
 	dir, err := declare.Find(proc.dir)
 	if err != nil {
@@ -285,7 +283,8 @@ func (proc process) declared(c *checkout) (d *project.Declaration, root string, 
 	return d, filepath.ToSlash(root), err
 }
 
-// greenTip finds the branch: as the remote was last seen, else as it is here.
+// greenTip returns the tip of the branch whose commits get green tags: from the remote-tracking ref, else the local
+// one.
 func (c *checkout) greenTip(ctx context.Context, out *lastGreen) (string, error) {
 	for _, ref := range []string{c.trackedRef(out.Branch), "refs/heads/" + out.Branch} {
 		tip, err := c.client.Clone.Resolve(ctx, ref)

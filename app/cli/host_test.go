@@ -178,7 +178,7 @@ func TestNobodyActsUnderNoName(t *testing.T) {
 	}
 }
 
-// The line to copy that we print names <you>.
+// The printed approve command has the placeholder <you>, which must be refused as an account.
 func TestAPlaceholderIsNobody(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host()
@@ -311,7 +311,7 @@ func TestAJobTellsItsForge(t *testing.T) {
 	}
 }
 
-// GitHub's client finds no pull request there, whatever made a merge.
+// GitHub's client would find no pull request for a merge on Forgejo.
 func TestAForgejoIsNotAskedAsAGitHub(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host("GITHUB_REPOSITORY=acme/infra", "GITHUB_API_URL=https://git.example.com/api/v1", "CHANT_FORGE_TOKEN=secret")
@@ -355,8 +355,7 @@ func TestAProjectThatIsKnownByItsNumberIsNamedByIt(t *testing.T) {
 	}
 }
 
-// The job of a wave hands its commit on as the forge's jobs do, beside what they hand on
-// themselves.
+// A wave's job passes its commit to the next job in the forge's own way, and keeps the job's other outputs.
 func TestAWaveHandsItsCommitOn(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

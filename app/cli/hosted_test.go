@@ -33,7 +33,7 @@ type hosted struct {
 	// opened counts the drivers that were opened, and credentials has those of the last plan.
 	opened      atomic.Int64
 	credentials atomic.Pointer[[]string]
-	failing     atomic.Bool // the apply of b
+	failing     atomic.Bool // makes the apply of b fail
 	// applyCredentials has those of the last apply.
 	applyCredentials atomic.Pointer[[]string]
 	// planCredentials go into the file of each poll's --plan-credentials.
@@ -144,7 +144,7 @@ func (w *hosted) poll(want int, flags string) {
 	w.expect(want, call(w.workspace, CIServe, w.stageFlags("--once "+flags)))
 }
 
-// useCredentials gives them to the process, and to the plans of its polls.
+// useCredentials gives credentials to the process, and to the plans of its polls.
 func (w *hosted) useCredentials(pairs ...string) {
 	w.environ = append(w.environ, pairs...)
 	w.planCredentials = append(w.planCredentials, pairs...)

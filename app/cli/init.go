@@ -111,7 +111,7 @@ func (term printer) sayInferred(r *scaffold.Result, dryRun bool) {
 	}
 	if block := r.CredentialsBlock(); !block.Empty() {
 		term.sayf("\nEnter the credentials on the server's setup page, or add to %s:\n", block.File)
-		fmt.Fprintln(*term.stdout, note.Visible(block.YAML())) // sayf would hide all below the key credentials
+		fmt.Fprintln(*term.stdout, note.Visible(block.YAML())) // sayf would mask all of "credentials"
 	}
 	term.sayf("")
 	for _, f := range r.Files {

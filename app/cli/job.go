@@ -42,8 +42,8 @@ func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
 // greenEnv is the dotenv report of a wave's job on GitLab.
 const greenEnv = "chant-green.env"
 
-// handOn tells the job of the next wave which commit is applied, in the way of the forge
-// whose job this is: as the output green-sha, or in a dotenv report.
+// handOn tells the next wave's job which commit is being applied: through the output green-sha, or on GitLab through a
+// dotenv report.
 func (proc process) handOn(commit string) error {
 	if proc.env("GITHUB_OUTPUT") != "" || proc.env("GITLAB_CI") == "" {
 		return proc.setOutput("green-sha", commit)
@@ -79,7 +79,7 @@ func (h *Host) skipIfNotDue(err error) error {
 	return h.process().setOutput("due", "false")
 }
 
-// jobForge is the forge whose job this is, unless one was named.
+// jobForge returns named, or if that is empty, the kind of forge that runs this CI job.
 func (proc process) jobForge(named string) string {
 	j, err := proc.job(named)
 	if named != "" || err != nil || j.repo.ID == 0 && j.repo.Name == "" {

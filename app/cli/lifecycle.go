@@ -61,7 +61,7 @@ func LifecyclePlan(ctx context.Context, h *Host, o LifecyclePlanOptions) error {
 	return nil
 }
 
-// changeLines lists a document's changes and holes, and then counts them.
+// changeLines lists a document's changes and the parts that cannot be planned yet, and then counts them.
 func changeLines(doc *changeset.Document, env string) (lines []string) {
 	for _, m := range doc.Members {
 		for _, e := range doc.EntriesOf(m.Member) {

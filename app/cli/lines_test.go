@@ -43,7 +43,7 @@ func (w *workspace) withModule() (move func(content string)) {
 
 var sourcesFlag = regexp.MustCompile(` --sources \S+`)
 
-// printed returns the arguments of the approve line that the last command printed.
+// printed returns the arguments of the approve command that the last command printed.
 func (w *workspace) printed() string {
 	w.t.Helper()
 	line := approveCommand.FindStringSubmatch(w.stdout + w.stderr)
@@ -99,7 +99,7 @@ func TestAnOvertakenGateCountsUntilItsCommitIsApplied(t *testing.T) {
 	w.has("a", "a2")
 }
 
-// replied returns the line in the one reply that contains text.
+// replied returns the approve command in the one reply that contains text.
 func (w *hosted) replied(p *forgetest.Pull, text string) string {
 	w.t.Helper()
 	return regexp.MustCompile(`(?m)^chant approve .* --sources .*`).FindString(w.shows(p, text))
@@ -150,7 +150,7 @@ func TestApprovalsGivenInDifferentWaysAddUp(t *testing.T) {
 	w.said("not pinned")
 	w.approveAs(Done, w.account("robot"), line)
 	w.said("2 of 3 approvals")
-	w.approveAs(Done, w.account("bob"), line) // the first one did not bind the module
+	w.approveAs(Done, w.account("bob"), line) // bob's first approval did not cover the module
 	w.said("2 of 3 approvals")
 	w.say("alice", p, w.approveLine(p))
 	w.merge(p)

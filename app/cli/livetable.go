@@ -1,7 +1,7 @@
 package cli
 
-// This file draws how an apply stands as a table on a terminal, in place. It
-// reads the state of the run and decides nothing.
+// This file draws the progress of an apply as a table on a terminal, and redraws it in place. It reads the state of the
+// run and decides nothing.
 
 import (
 	"fmt"
@@ -28,7 +28,7 @@ type liveTable struct {
 	mu      sync.Mutex
 	rows    []row
 	since   map[string]time.Time     // when a member was first seen running
-	took    map[string]time.Duration // of those seen to end
+	took    map[string]time.Duration // durations of the members that were seen to end
 	drawn   int                      // lines on the screen
 	stop    chan struct{}
 	stopped chan struct{}
@@ -37,7 +37,7 @@ type liveTable struct {
 // row is one member.
 type row struct {
 	member string // as the run names it
-	words  string // how it stands
+	words  string // its status, as displayed
 	wave   int
 	status run.Status
 }
@@ -67,7 +67,7 @@ func newTable(out io.Writer, size func() (int, int), now func() time.Time) *live
 	}
 }
 
-// tick redraws while something runs, so that its time goes on.
+// tick redraws the table periodically, so that the elapsed times advance.
 func (t *liveTable) tick() {
 	defer close(t.stopped)
 	every := time.NewTicker(time.Second)
@@ -94,7 +94,7 @@ func (t *liveTable) Show(p run.Passes) {
 		t.rows = append(t.rows, row{member: name, words: words(m), wave: m.Wave, status: m.Status})
 		began, seen := t.since[name]
 		switch {
-		case m.Status == run.Pending: // of a plan made anew
+		case m.Status == run.Pending: // the member may have been planned again, so reset its timer
 			delete(t.since, name)
 			delete(t.took, name)
 		case m.Status == run.Running && !seen:
@@ -114,7 +114,7 @@ func (t *liveTable) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// End leaves the table as it stands; what is written afterwards stands below it.
+// End stops redrawing the table. Later output appears below it.
 func (t *liveTable) End() {
 	close(t.stop)
 	<-t.stopped
@@ -160,12 +160,11 @@ func (t *liveTable) redraw(text string) {
 		b.WriteByte('\n')
 	}
 	t.drawn = len(lines)
-	_, _ = io.WriteString(t.out, b.String()) // a terminal that is gone ends nothing
+	_, _ = io.WriteString(t.out, b.String()) // a closed terminal must not stop the apply
 }
 
-// lines is the table in at most so many lines: where there is no room for every
-// member, those that are under way or went wrong come first, and the rest is
-// counted.
+// lines renders the table in at most room lines. If not all members fit, it lists the running and failed ones first,
+// and counts the rest.
 func (t *liveTable) lines(room int) []string {
 	rows, left := t.rows, map[run.Status]int{}
 	if len(t.rows) > 0 && len(t.rows)+t.rows[len(t.rows)-1].wave > room {
@@ -221,7 +220,7 @@ func (t *liveTable) heading(wave int) string {
 	return fmt.Sprintf("wave %d of %d: %d of %d finished", wave, t.rows[len(t.rows)-1].wave, settled, all)
 }
 
-// time is how long a member runs or ran, where that was seen.
+// time formats how long a member has run as M:SS, or returns "" for less than a second.
 func (t *liveTable) time(r row) string {
 	long, ended := t.took[r.member]
 	if began, seen := t.since[r.member]; !ended && seen {

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// screen is a terminal as far as a table uses one.
+// screen simulates the terminal features that the table uses.
 type screen struct{ lines []string }
 
 var moves = regexp.MustCompile(`^\x1b\[(\d+)A\r\x1b\[J`)

@@ -23,7 +23,7 @@ type PlanOptions struct {
 	ApplyOnMerge  bool `help:"Say in the note that a merge applies once it is green."`
 	RequireReview bool `help:"Count only approvers who reviewed the pull request and did not write it."`
 
-	served bool // by ci serve
+	served bool // set when chant ci serve runs the stage
 }
 
 // PlanPull plans the merge of a pull request into its base branch and writes

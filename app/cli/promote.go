@@ -119,7 +119,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	if r := in.Resume; o.Resume == "" && r != nil && (r.Apply().Head != in.Head || r.Apply().Env != in.Env) {
-		in.Resume = nil // left by another release
+		in.Resume = nil // the record is from a promote of another commit or environment
 	}
 	var a *applying.Apply
 	err = h.whenFree(ctx, func() (err error) { a, err = applying.Promote(ctx, st, in); return err })
@@ -202,7 +202,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 	case stopped == nil && a.WaveEnded():
 		return nil
 	case stopped == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
-		return &ExitError{Code: Refused} // what failed found its target moved
+		return &ExitError{Code: Refused} // a step failed because its target changed after the plan
 	case e.out.Status == fanout.Gated:
 		h.out().progress("to resume, get the missing approvals and run the same promote again")
 	}
@@ -221,7 +221,7 @@ func releaseOf(a *applying.Apply) *releaseResult {
 	return out
 }
 
-// plansDir is where the plans that a gate binds are left.
+// plansDir returns the directory for the plans that a gate approves.
 func plansDir(output string, a *applying.Apply, g runview.Shut) string {
 	if g.Set == a.Set {
 		return output
@@ -248,8 +248,8 @@ func (proc process) keepRelease(o PromoteOptions, a *applying.Apply) error {
 	return nil
 }
 
-// sayGroups says what was deployed together, how each member of it ended, and what could
-// not be.
+// sayGroups prints the groups that were deployed together, the result of each member, and the components that could not
+// join a group.
 func (term printer) sayGroups(groups []report.Group, fallbacks []report.Fallback) {
 	for _, g := range groups {
 		term.progress(fmt.Sprintf("group %s, wave %d: %s, plan %s", g.Group, g.Wave, strings.Join(g.Members, ", "), g.Digest))

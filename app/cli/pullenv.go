@@ -48,8 +48,7 @@ func (o PullEnvOptions) check() error {
 	return nil
 }
 
-// PullEnv applies what a pull request changes to an environment of its own, or
-// destroys that.
+// PullEnv deploys a pull request's changes to an environment of its own, or destroys that environment.
 func PullEnv(ctx context.Context, h *Host, o PullEnvOptions) error {
 	if err := o.check(); err != nil {
 		return err
@@ -114,8 +113,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	return h.applyPullEnv(ctx, o, st, in)
 }
 
-// mayHaveEnv asks the forge, where one was named: code of a fork, or of a pull request
-// that is closed, is not applied.
+// mayHaveEnv refuses to deploy a pull request that is closed or from a fork. It can check only if a forge was named.
 func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error {
 	if c.client.Forge == nil {
 		return nil
@@ -200,7 +198,7 @@ func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, st *stage.Sta
 	return h.finishDeploy(r.execute(ctx, h, DeployOptions{JSON: o.JSON}, pullenv.Name(o.PR)))
 }
 
-// finishPullEnvEnd says what is gone and what is not.
+// finishPullEnvEnd prints what was destroyed and what remains.
 func (term printer) finishPullEnvEnd(o PullEnvOptions, end deploying.PullEnvEnd, failure error) error {
 	for _, name := range end.Destroyed {
 		term.progress(name + ": destroyed")

@@ -29,8 +29,7 @@ func (f oneChange) Change(context.Context, engine.Repo, int) (engine.Change, err
 	return f.change, f.err
 }
 
-// Forks never; and what is closed has no environment that would be
-// made anew by a job that comes late.
+// A fork never gets an environment, and a late job must not recreate that of a closed pull request.
 func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 	t.Parallel()
 	open := engine.Change{Number: 12, Head: "head", State: engine.Open}
@@ -58,8 +57,7 @@ func TestAPullRequestThatIsAForksOrClosedHasNoEnvironment(t *testing.T) {
 	}
 }
 
-// Credentials of its own. What steers chant, the forge's tokens and the runner's own
-// are nobody's to give.
+// The credentials file may not set chant's own variables, the forge's tokens or the runner's.
 func TestCredentialsOfAnEnvironmentAreWhatItsFileSays(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {

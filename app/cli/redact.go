@@ -41,7 +41,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 		return Misuse("%v", err)
 	}
 	in.By, err = h.process().account(c.job, o.Approver)
-	if err != nil && !o.DryRun { // which stores no account
+	if err != nil && !o.DryRun { // a dry run stores no account
 		return err
 	}
 	in.Declaration, err = c.atBase(ctx)

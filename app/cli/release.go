@@ -48,7 +48,8 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 	return nil
 }
 
-// openReleases opens the checkout; the env, where envs are declared, is one of them.
+// openReleases opens the checkout and finds the environment. If the repository declares environments, env must be one
+// of them.
 func (h *Host) openReleases(ctx context.Context, env, projectName string) (*checkout, target, error) {
 	c, err := h.open(ctx, "")
 	if err != nil {
@@ -133,7 +134,7 @@ type ReleaseStatusOptions struct {
 	JSON    bool   `name:"json" help:"Print the latest records as JSON."`
 }
 
-// ReleaseStatus lists what of each component was deployed last.
+// ReleaseStatus lists the last deployed release of each component.
 func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 	c, t, err := h.openReleases(ctx, o.Env, o.Project)
 	if err != nil {

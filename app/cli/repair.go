@@ -20,7 +20,7 @@ import (
 // repair runs the repairs that are due, and returns the exit code of each.
 func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in applying.ApplyInput, r *reconciling.Reconciler) (codes []int, _ error) {
 	defer repository.SetSnapshot(c.client, nil) // the apply must read the ledger under its lease
-	in.Wave, in.Base, in.Found = 0, "", nil     // those of the job are about merges
+	in.Wave, in.Base, in.Found = 0, "", nil     // these inputs apply only to merges, not to repairs
 	for runctl.Cancelled(ctx) == nil {
 		dir, remove, err := c.runDir()
 		if err != nil {

@@ -54,7 +54,7 @@ func TestAJobOnAnotherMachineWaitsUntilItIsRunAgain(t *testing.T) {
 	w.beforeApply = nil
 	w.write(filepath.Join(w.targets, "b"), "b")
 
-	// The ledger is as if that machine had gone silent during its step.
+	// Make the ledger look as if that machine had died during its step.
 	remote := strings.TrimSpace(gittest.Run(t, w.dir, "remote", "get-url", "origin"))
 	w.dir = t.TempDir()
 	gittest.Run(t, w.dir, "clone", "-q", remote, ".")

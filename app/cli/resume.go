@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/resume"
 )
 
-// ResumeOptions say where an apply keeps how far it came.
+// ResumeOptions say where an apply stores its progress, so that it can be resumed.
 type ResumeOptions struct {
 	Resume    string `placeholder:"FILE" help:"Encrypted file that stores progress. A failed apply resumes from it with its original approval."`
 	ResumeKey string `placeholder:"SOURCE" help:"Key of the resume record: file:PATH, env:NAME or command:LINE. Default: env:CHANT_RESUME_KEY."`
@@ -98,8 +98,7 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 	return kept, nil
 }
 
-// Save implements applying.Journal: the record is there before the first step
-// starts, and again as each one settles and at the end.
+// Save implements applying.Journal. It writes the record before the first step starts, after each step, and at the end.
 func (k *keptRecord) Save(ctx context.Context, a *applying.Apply) error {
 	if k.file.path != "" && len(a.State.Members) > 0 {
 		if err := k.file.write(a.ResumeRecord().JSON); err != nil {

@@ -17,8 +17,7 @@ type RevokeOptions struct {
 	Forge string `placeholder:"FORGE" help:"Forge of the revoking account: github, gitlab or forgejo. Default: the job's forge, or else github."`
 }
 
-// Revoke takes back every approval of a gate, for good. Without an env it does
-// so in every env.
+// Revoke takes back every approval of a gate, permanently. Without an env it does so in every env.
 func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	if err := checkForge(o.Forge); err != nil {
 		return err

@@ -96,7 +96,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	}
 	checkout, release, err := repository.Borrow(ctx, c.client, l.in.Head, filepath.Join(dir, "tree"))
 	if err != nil {
-		for _, warning := range l.Warnings { // a root may be in a missing submodule
+		for _, warning := range l.Warnings { // a warning about a missing submodule may explain the error
 			h.out().warnf("%s", warning)
 		}
 		return err
@@ -224,7 +224,7 @@ func (l *rootsListing) describe(s *planning.Session, name string) listedRoot {
 	if problem := s.SyntaxErrorOf(name); problem != "" {
 		l.warn(problem + "; chant cannot read this file, so its root's state and dependencies may be missing")
 	}
-	row.Vars, _ = root.Vars.ToValue() // it has loaded
+	row.Vars, _ = root.Vars.ToValue() // cannot fail, since the declaration has loaded
 	for _, file := range root.VarFiles {
 		row.VarFiles = append(row.VarFiles, path.Join(row.Dir, file))
 	}

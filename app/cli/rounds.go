@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The directories that hold the plans of a round or a wave that waits, for --from.
+// These functions name the directories for plans that wait for approval, which chant approve --from reads.
 func roundDir(output string, n int) string { return filepath.Join(output, fmt.Sprintf("round-%d", n)) }
 func gateDir(output, gate string) string   { return filepath.Join(output, "gate-"+gate) }
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
@@ -84,7 +84,7 @@ func (term printer) passes(r report.Report, dir string, ask note.Ask, asked []no
 	}
 }
 
-// waitingDigest is the digest of the first approve line that an apply prints, or else the report's own.
+// waitingDigest is the digest of the first approve command that an apply prints, or else the report's own.
 func waitingDigest(r report.Report) digest.Digest {
 	if r.Status == report.Refused { // at the main gate
 		return r.Digest

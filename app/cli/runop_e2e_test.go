@@ -87,7 +87,7 @@ func TestTheReleaseExample(t *testing.T) {
 	}
 	approve(first)
 
-	// The warden's plan is read from the working tree.
+	// The plan of a warden, a tool that manages an organisation on the forge, is read from the working tree.
 	w.write(filepath.Join(w.dir, "warden.plan.json"), strings.Replace(files["warden.plan.json"], "infra", "web", 1))
 	second := w.release(Refused, "")
 	if want := "approved " + first.Gate.Digest.String() + ", planned now " + second.Gate.Digest.String(); !strings.Contains(w.stderr, want) {
@@ -103,7 +103,7 @@ func TestTheReleaseExample(t *testing.T) {
 		t.Errorf("planning left %q", left)
 	}
 
-	// The same plan comes back, and needs a new approval.
+	// Without the state, the same plan comes back, and needs a new approval.
 	os.Remove(filepath.Join(w.targets, "estate.tfstate"))
 	if again := w.release(Refused, "", "an earlier run used the last approval"); again.Gate.Digest != second.Gate.Digest {
 		t.Errorf("the digest is %s, want %s", again.Gate.Digest, second.Gate.Digest)

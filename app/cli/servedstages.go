@@ -22,7 +22,7 @@ type servedStages struct {
 }
 
 func (s servedStages) run(ctx context.Context, stage func(context.Context, *Host) error) error {
-	h := *s.host // a stage may replace its streams
+	h := *s.host // copy the Host, because a stage may replace its Stdout or Stderr
 	err := h.Control(ctx, s.options.Run, s.options.FollowOptions, func(ctx context.Context) error { return stage(ctx, &h) })
 	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil {
 		return errors.Join(err, cijob.ErrReported)
@@ -37,7 +37,7 @@ func (s servedStages) Plan(ctx context.Context, change engine.Change, baseTip st
 		ApplyOnMerge: s.options.ApplyOnMerge, RequireReview: s.options.RequireReview,
 		served: true,
 	}
-	o.Output = filepath.Join(o.Output, "plan") // apart from the last apply's report
+	o.Output = filepath.Join(o.Output, "plan") // do not overwrite the last apply's report
 	s.host.out().progress(fmt.Sprintf("planning #%d at %s", change.Number, project.Short(change.Head)))
 	return s.run(ctx, func(ctx context.Context, h *Host) error { return PlanPull(ctx, h, o) })
 }
@@ -78,5 +78,5 @@ func (s servedStages) Apply(ctx context.Context, commit string, flags cijob.Appl
 		}
 		return err
 	}
-	return os.RemoveAll(filepath.Dir(o.Resume)) // no older commit can apply now
+	return os.RemoveAll(filepath.Dir(o.Resume)) // delete all resume records: no older commit can apply now
 }

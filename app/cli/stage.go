@@ -26,7 +26,7 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// RunOptions say how code of the repository is run.
+// RunOptions say how the repository's code is run.
 type RunOptions struct {
 	Isolation      string   `env:"CHANT_ISOLATION" placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, user or none. Default: auto, which never falls back to none."`
 	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"Name or path of the terraform or tofu binary. Overrides the project's setting."`
@@ -168,7 +168,7 @@ func sandbox(ctx context.Context, want string) (exec.Wall, error) {
 	return wall, nil
 }
 
-// drivers makes one terraform driver an env and binary, all within one pool.
+// drivers makes one Terraform driver for each environment and binary. All share one process pool.
 type drivers struct {
 	stage.DriverPool
 	options  RunOptions
@@ -184,7 +184,7 @@ type drivers struct {
 	downloads  string // "" forbids downloads
 }
 
-// notIsolated tells that nothing stands between planned code and this process.
+// notIsolated reports whether planned code runs without a sandbox.
 func (d *drivers) notIsolated() bool { return d.wall.Name() == exec.WallNone }
 
 func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.CredentialKind) terraform.Config {
@@ -209,9 +209,8 @@ func (d *drivers) cacheDir(env string, kind stage.CredentialKind) string {
 	return filepath.Join(d.state, "providers", url.PathEscape(env)+"-"+string(kind))
 }
 
-// providerVariables are what the common providers and backends read their
-// credentials from. TF_VAR_* is not among them: what changes a plan belongs into
-// the repository, where its source is seen.
+// providerVariables are the variables from which common providers and backends read credentials. TF_VAR_* is left out:
+// a value that changes a plan belongs in the repository, where it is hashed with the root's other inputs.
 func providerVariables() []string {
 	return []string{
 		"AWS_*", "ARM_*", "AZURE_*", "GOOGLE_*", "GCLOUD_*", "GCP_ENDPOINT_URL", "CLOUDSDK_*", "OCI_*", "ALICLOUD_*",
@@ -220,8 +219,8 @@ func providerVariables() []string {
 	}
 }
 
-// jobCredentials hands out what of this process's environment terraform may
-// see. A job has one set: give plan jobs and apply jobs different ones.
+// jobCredentials are the environment variables that Terraform may see. A process has only one set, so plan jobs and
+// apply jobs should be given different ones.
 type jobCredentials []string
 
 func handedOn(name string) bool {
@@ -256,7 +255,7 @@ func (c *checkout) runDir() (dir string, remove func(), err error) {
 		return "", nil, fmt.Errorf("creating the directory of the run: %w", err)
 	}
 	return dir, func() {
-		if !terraform.UnsettledIn(filepath.Join(dir, "groups")) { // else it holds states still
+		if !terraform.UnsettledIn(filepath.Join(dir, "groups")) { // keep a group's state until it is split into its roots'
 			_ = git.RemoveWorktree(dir)
 		}
 	}, nil

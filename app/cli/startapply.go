@@ -57,7 +57,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	if err != nil {
 		return true, err
 	}
-	if change.State != engine.Merged { // there, a bare command starts nothing
+	if change.State != engine.Merged { // before the merge, chant apply needs an environment and a root
 		text = strings.Replace(text, "chant apply", "chant apply "+where.env+" ROOT", 1)
 	}
 	// Posting the comment starts this job again. The marker keeps that job from posting it a second time.

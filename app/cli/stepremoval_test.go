@@ -145,7 +145,8 @@ func (r *topicRepo) withoutPruning() {
 	r.hasTopics("carts orders stock")
 }
 
-// leftBehindBeforeTheRest has the step finish in one run, and the rest of its pull request in a later one.
+// leftBehindBeforeTheRest applies the step in one run, and the rest of its pull request in a later one. The note must
+// still name the topic that was not deleted.
 func (r *topicRepo) leftBehindBeforeTheRest() {
 	p := r.open(edits{"shop.yaml": topics("orders"), "a.txt": "a2"})
 	r.land(Refused, p)
@@ -177,7 +178,8 @@ func (r *topicRepo) revertOfAnUnapprovedMerge() {
 	r.hasTopics("carts first orders stock")
 }
 
-// revertOfARun deletes what runs have deployed from merges that never applied, except what one has left behind.
+// revertOfARun deletes the topics that chant run deployed from merges that never applied, except one that a run stopped
+// managing.
 func (r *topicRepo) revertOfARun() {
 	run := func(files edits) {
 		r.merge(r.open(files))
@@ -217,7 +219,8 @@ func (r *topicRepo) moveToAFrozenStep() {
 	r.hasTopics("carts first orders stock")
 }
 
-// moveToAHole moves a topic to a step that waits for its project, and to one that waits for its manifest.
+// moveToAHole moves a topic to steps that cannot be planned yet, because their project or manifest is an unknown
+// output.
 func (r *topicRepo) moveToAHole() {
 	const output = "{stackOutput: {stack: c, name: content}}"
 	files := edits{"shop.yaml": topics("orders"), "new.yaml": topics("carts"), "c.component.yaml": component("c", "", "{kind: file-put, source: a.txt}")}
@@ -274,8 +277,8 @@ func (r *topicRepo) renameOfAFrozenStep() {
 	r.hasTopics("first orders stock")
 }
 
-// renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, a move of its file and an edit.
-// It names the merge that removes it.
+// renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, a move of its file and an
+// edit. Its message names the merge that removes the step.
 func renamedAndRemovedInDev(t *testing.T) {
 	t.Parallel()
 	step := func(name, source string) string {

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Where a rule is declared that this version does not enforce, no line to copy is
-// printed, since no approval would open the gate.
+// If the declaration has a rule that this version cannot enforce, no approve command is printed, since no approval
+// would open the gate.
 func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 	t.Parallel()
 	d, err := digest.Parse("jcs1-sha256:" + strings.Repeat("ab", 32))
@@ -46,8 +46,8 @@ func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 	}
 }
 
-// What failed and what waits are both named where a run ends, so that the next one does
-// not stop at a gate that nobody was told of.
+// A run's output names both its failures and its waiting gates, so that the next run does not stop at an unannounced
+// gate.
 func TestARunThatFailedNamesTheApprovalsThatAreMissingToo(t *testing.T) {
 	t.Parallel()
 	d, err := digest.Parse("jcs1-sha256:" + strings.Repeat("ab", 32))

@@ -23,7 +23,7 @@ type CommonOptions struct {
 	Run RunOptions `embed:""`
 }
 
-// defaultEnv is the env of a repository that declares none.
+// defaultEnv is the environment of a repository that declares none.
 const defaultEnv = "local"
 
 // target is what a stage works on.
@@ -32,8 +32,8 @@ type target struct {
 	declaration              *project.Declaration // nil when none could be read
 }
 
-// target finds env, branch and member from the options and the declaration at a
-// commit. A declaration that is not readable is the stage's to report.
+// target finds the environment, branch and project from the options and the declaration at a commit. It ignores a
+// missing or invalid declaration, which the stage reports later.
 func (h *Host) target(ctx context.Context, c *checkout, o CommonOptions, commit string) (target, error) {
 	t := target{env: o.Env, branch: o.Branch}
 	d, err := c.client.Declaration(ctx, commit)
@@ -93,8 +93,8 @@ func (t *target) pickEnv() error {
 	return Misuse("--env %s is not declared; %s declares %s", t.env, t.declaration.File, strings.Join(names, ", "))
 }
 
-// pickBranch falls back, where nothing is declared, to the branch the job says,
-// the remote's default branch, and the branch checked out.
+// pickBranch sets t.branch if it is empty. It tries the CI job's base branch, the remote's default branch, and then the
+// branch that is checked out.
 func (t *target) pickBranch(ctx context.Context, c *checkout) error {
 	if t.branch != "" {
 		return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// standIn behaves as choudoufu documents for a live root, around a real planner.
+// standIn wraps a real Terraform, and behaves as choudoufu, a Terraform fork, documents for a root without a state.
 const standIn = `#!/bin/sh
 case "$1 $*" in
 "plan "*" -json"*) echo 'Error: -json is not supported' >&2; exit 1;;

@@ -14,17 +14,16 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
 
-// holder is somebody who took a lease when the test began and says one thing more
-// after a while, or nothing.
+// holder simulates a process that took a lease when the test began, and later renews it, releases it or does nothing.
 type holder struct {
 	start    time.Time
-	silent   time.Duration // 0: for ever
+	silent   time.Duration // how long until it acts; 0 for never
 	releases bool
 }
 
 const ttl = 5 * time.Minute
 
-// take is how Leases.Acquire answers somebody who looks for the first time.
+// take returns what Leases.Acquire would return to a new caller.
 func (o holder) take() error {
 	passed := time.Since(o.start)
 	held := &lease.Held{Key: "ci-apply/prod", Op: "apply-prod", Holder: "host:1:aaaaaaaa", ExpiresAt: "first", Dead: ttl - passed}

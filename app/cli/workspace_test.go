@@ -122,7 +122,7 @@ func (w *workspace) run(command, flags string) int {
 
 var approveCommand = regexp.MustCompile(`chant approve (\S+ (\S+) .*) --approver`)
 
-// approve copies the line that the last command printed, and returns its gate.
+// approve runs the approve command that the last command printed, and returns its gate.
 func (w *workspace) approve() string {
 	w.t.Helper()
 	line := approveCommand.FindStringSubmatch(w.stdout + w.stderr)

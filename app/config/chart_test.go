@@ -117,8 +117,7 @@ func (m manifest) selects(workload manifest) bool {
 	return selector != nil
 }
 
-// What the chart renders, as recorded in charts/testdata, is a configuration that
-// each pod starts with.
+// Each pod must be able to start with the configuration that the chart renders, as recorded in charts/testdata.
 func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 	t.Parallel()
 	rendered, err := filepath.Glob("../../charts/testdata/*.golden.yaml")

@@ -18,9 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Config is everything an operator can say. Keys are those of chant.yaml; a
-// value that is one text, number or list of texts can also come from the
-// environment variable Fields names.
+// Config has all settings of the server, under their keys in chant.yaml. A setting that is a string, a number or a list
+// of strings can also come from an environment variable; see Fields.
 type Config struct {
 	Listen         string          `yaml:"listen" help:"Address to serve HTTP on."`
 	ExternalURL    string          `yaml:"externalUrl" help:"Public URL of this server, without a trailing slash. Required, here or on the setup page. Notes and statuses link to it."`
@@ -45,7 +44,7 @@ type Config struct {
 	Reports        Reports         `yaml:"reports" help:"Progress reports from external runs, such as CI jobs."`
 	SweepInterval  Duration        `yaml:"sweepInterval" help:"How often chant looks for changes whose webhook was lost."`
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
-	allowed        map[string]bool // of repositories, by foldRepo
+	allowed        map[string]bool // the names in Repositories, normalised by foldRepo
 
 	SubmoduleRepositories []string `yaml:"submoduleRepositories" selects:"repositories" help:"Repositories that submodules and LFS content are fetched from with the forge token. List served ones too. Any pull request of a repository named in repositories can read them."`
 	ModuleRepositories    []string `yaml:"moduleRepositories" selects:"repositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request of a repository named in repositories can read them."`
@@ -72,11 +71,11 @@ type Config struct {
 
 	Rules []Rule `yaml:"rules" help:"Requirements that hold beside those of each repository, and that it cannot change. Every entry that matches counts."`
 
-	pinned []string // names that repositories has only as a pattern
+	pinned []string // repositories that match only a pattern, but are named in credentials, pools or rules
 
 	privateFiles []string
 	setupKeyFile string
-	stored       []string // keys
+	stored       []string // keys of the settings that come from the setup page
 	storedSum    [32]byte
 	notes        []string
 	file         string
@@ -96,9 +95,8 @@ type Credentials struct {
 	Owners []string `yaml:"owners" help:"People and teams who let a new, renamed or moved root use this entry. Required with roots."`
 }
 
-// CredentialsSet says where KEY=VALUE pairs come from: exactly one of a file
-// with a pair a line, a command that prints such lines, run anew each time, and
-// the pairs themselves. All empty is the empty set.
+// CredentialsSet is a source of KEY=VALUE pairs. It has at most one of these: a file with one pair a line, a command
+// that prints such lines and runs for each use, or the pairs themselves.
 type CredentialsSet struct {
 	File    string            `yaml:"file" help:"Absolute path of a .env file."`
 	Command []string          `yaml:"command" help:"Command that prints KEY=VALUE lines, such as short-lived credentials."`
@@ -112,17 +110,17 @@ type CredentialsSet struct {
 	VaultRole            string `yaml:"vaultRole" help:"Role of Vault's JWT auth method, as ROLE or MOUNT/ROLE. The set also needs VAULT_ADDR."`
 }
 
-// Deliveries is about webhook deliveries.
+// Deliveries configures how webhook deliveries are stored.
 type Deliveries struct {
 	Retention Duration `yaml:"retention" help:"How long deliveries are stored. Duplicates are detected during that time."`
 }
 
-// Pages is about the pages for people.
+// Pages configures the web pages.
 type Pages struct {
 	Token Secret `yaml:"token" help:"Operator's token for all pages, the JSON API and the metrics. Empty: generated as pages.token in the state directory, unless users sign in with a forge, or both listen and externalUrl are loopback addresses."`
 }
 
-// Reports is about runs elsewhere, such as CI jobs, that report here.
+// Reports configures the progress reports that runs on other machines, such as CI jobs, send to the server.
 type Reports struct {
 	Token Secret `yaml:"token" help:"Token that external runs send, from CHANT_REPORT_TOKEN. Reports are only displayed. Empty: reports are disabled."`
 }
@@ -165,15 +163,15 @@ func (c *Config) DataSource() string {
 		return c.databasePath()
 	}
 	u, err := url.Parse(c.Database)
-	if err != nil || c.DBPassword.IsZero() { // err: mistakes has named it
+	if err != nil || c.DBPassword.IsZero() { // validation reports an invalid URL
 		return c.Database
 	}
 	u.User = url.UserPassword(u.User.Username(), string(c.DBPassword.Value()))
 	return u.String()
 }
 
-// DataSourceAt is the DataSource of a database that no file names, with the password
-// that the environment holds. Where that is a file, its path is relative to dir.
+// DataSourceAt is like DataSource for a database that is not in a configuration file. It takes the password from
+// environ. If that refers to a file, the path is relative to dir.
 func DataSourceAt(database, dir string, environ []string) (string, error) {
 	c := &Config{Database: database}
 	env, name := variables(environ), envName("databasePassword")

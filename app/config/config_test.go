@@ -169,8 +169,8 @@ func TestAMistakeIsNamedOnce(t *testing.T) {
 func TestAVariableThatSomebodyReadsIsNoMistake(t *testing.T) {
 	t.Parallel()
 	vars := map[string]string{
-		"CHANT_FORGE_TOKEN": "x", "CHANT_CONFIG": "x", "CHANT_TOKEN_OF_MINE": "x", "OTHER": "x", // ours, and one the file names
-		"CHANT_SERVICE_HOST": "x", "CHANT_SERVICE_PORT_HTTP": "x", "CHANT_PORT": "x", "CHANT_PORT_8080_TCP": "x", // of Kubernetes
+		"CHANT_FORGE_TOKEN": "x", "CHANT_CONFIG": "x", "CHANT_TOKEN_OF_MINE": "x", "OTHER": "x", // chant's, and one in the file
+		"CHANT_SERVICE_HOST": "x", "CHANT_SERVICE_PORT_HTTP": "x", "CHANT_PORT": "x", "CHANT_PORT_8080_TCP": "x", // Kubernetes
 	}
 	if _, err := load(t, minimal+"github: {token: \"env:CHANT_TOKEN_OF_MINE\", webhookSecrets: [x]}\n", vars, nil); err != nil {
 		t.Error(err)
@@ -243,8 +243,7 @@ func TestAnErrorQuotesNoSecret(t *testing.T) {
 	}
 }
 
-// docs/guides/operations.md: the password of a database comes from a file or the environment,
-// also where a command line names the database.
+// A database that the command line names still gets its password from a file or the environment.
 func TestTheDatabaseOfACommandLineTakesThePasswordOfTheEnvironment(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

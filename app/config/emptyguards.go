@@ -67,7 +67,7 @@ func isEmpty(n *yaml.Node) bool {
 // mayBeEmpty allows [] and {} where they are the documented way to say "none" or "all", and drop no requirement.
 func mayBeEmpty(n *yaml.Node, setting string) bool {
 	if n.Kind == yaml.ScalarNode {
-		return setting == "rules.contact" // validateRules has better advice
+		return setting == "rules.contact" // validateRules refuses it with better advice
 	}
 	return setting != "rules.approvalFrom" && setting != "rules.policy"
 }

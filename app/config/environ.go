@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// variables are the pairs of an environment by name; of two the last counts.
+// variables converts KEY=VALUE pairs to a map. For a repeated name, the last value wins.
 func variables(environ []string) map[string]string {
 	out := make(map[string]string, len(environ))
 	for _, pair := range environ {
@@ -28,8 +28,8 @@ func ProgramVariables() []string {
 	}
 }
 
-// serviceVariable is what Kubernetes sets in every container beside a service
-// that is called chant. Nobody wrote those by mistake.
+// serviceVariable matches the variables that Kubernetes sets in every container if a service is called chant. They are
+// not mistyped settings.
 var serviceVariable = regexp.MustCompile(`^CHANT_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\w+)?)$`)
 
 // strangers refuses the CHANT_ variables that chant does not read, like unknown keys in the file, because the operator
@@ -59,7 +59,7 @@ func knownVariables() []string {
 	return known
 }
 
-// slip is how many letters off a variable may be to be taken for a mistyped one.
+// slip is the largest edit distance at which a variable counts as a mistyped one.
 const slip = 2
 
 // Mistyped refuses the CHANT_ variables whose names are close to one that chant reads. Commands without a configuration

@@ -46,7 +46,7 @@ func appendLeaves(out []leaf, prefix string, v reflect.Value) []leaf {
 		case !text && field.Type.Kind() == reflect.Struct:
 			out = appendLeaves(out, key+".", value)
 		case field.Type.Kind() == reflect.Slice && field.Type.Elem().Kind() == reflect.Struct && !isText(field.Type.Elem()):
-			// A list of structs is for the file alone.
+			// A list of structs can be set only in the file.
 		default:
 			out = append(out, leaf{Field{Key: key, Env: envName(key), Help: field.Tag.Get("help")}, value})
 		}

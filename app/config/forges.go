@@ -38,7 +38,7 @@ type Connection struct {
 	First bool
 }
 
-// Shared tells whether we write as an account that a person may use too.
+// Shared reports whether chant uses a token, whose account a person may use too.
 func (f *Forge) Shared() bool { return !f.Token.IsZero() }
 
 // Configured tells whether the forge can be talked to.

@@ -2,9 +2,8 @@ package config
 
 import "strings"
 
-// Invalid is what is wrong with a configuration, or with the machine it is to
-// work on. Its text is ours: it names keys, variables, lines and files and quotes
-// no value that may be a secret, so it can be shown as it is.
+// Invalid is an error in a configuration, or in the machine that it is to run on. Its text names keys, variables, lines
+// and files but quotes no value that may be a secret, so it can be shown as it is.
 type Invalid struct { //nolint:errname // reads as what it is
 	// What is wrong, such as "configuration chant.yaml".
 	What string

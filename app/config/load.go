@@ -41,9 +41,8 @@ func readFile(path string) ([]byte, error) {
 	return declare.ReadAll(f, path, maxFile)
 }
 
-// Load reads, merges, resolves and checks. What is wrong with the configuration
-// is an *Invalid that names every mistake, those of the file's form with their
-// line and before any other.
+// Load reads and merges the sources, resolves the secrets and checks the result. An *Invalid error lists every mistake.
+// Mistakes in the file's structure are reported first, with their line numbers.
 func Load(src ServerSource) (*Config, error) {
 	c := Default()
 	c.StateDir = unset
@@ -67,7 +66,7 @@ func Load(src ServerSource) (*Config, error) {
 	errs := slices.Concat(c.overlay(src.Set, env), resolve(c.serverSecrets, dir, env), c.strangers(env))
 	inFile := c.Credentials
 	c.adaptDefaults(env, Default())
-	if src.Running != nil { // before Stored, which would open another database
+	if src.Running != nil { // check first, or src.Stored would open a changed database
 		if err := c.canReplace(src.Running, errs); err != nil {
 			return nil, &Invalid{What: what, Err: err}
 		}
@@ -126,7 +125,7 @@ type document struct {
 	Schema string `yaml:"$schema"`
 }
 
-// decode is strict: a key nobody reads is a mistake, not a comment.
+// decode parses the file strictly: an unknown key is an error.
 func decode(text []byte, c *Config) error {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	dec.KnownFields(true)

@@ -55,8 +55,8 @@ func (c *Config) matchesName(name string) bool {
 	return err == nil && repoPattern.MatchString(name) && c.OnlyMatches(repo)
 }
 
-// nameMatches treats a repository that only matches a pattern as named, if credentials, a pool or a rule name it. A named
-// repository keeps those through a rename, and another one cannot get them by taking its name.
+// nameMatches treats a repository that only matches a pattern as named, if credentials, a pool or a rule name it. A
+// named repository keeps these settings through a rename, and another one cannot get them by taking its name.
 func (c *Config) nameMatches() {
 	c.pinned = nil
 	var names []string

@@ -36,8 +36,8 @@ func (c *Config) PoolOf(r engine.Repo, env string) string {
 	return pools.Default
 }
 
-// CheckPool returns an error if an entry misses an environment only by letter case. Such an environment runs nowhere:
-// another pool may lack the entry's protection, and a repository must not reach this pool by naming a lookalike.
+// CheckPool returns an error if a pool's entry differs from an environment's name only by letter case. That environment
+// runs in no pool: another pool may lack the entry's protection, and a lookalike name must not get into this one.
 func (c *Config) CheckPool(r engine.Repo, env string) error {
 	entries := c.PoolsOf(r)
 	if slices.ContainsFunc(entries, func(entry Pool) bool { return entry.Name == c.PoolOf(r, env) && slices.Contains(entry.Envs, env) }) {
@@ -134,7 +134,8 @@ func (c *Config) servesAny(name string) bool {
 	})
 }
 
-// hides reports whether a later entry can never be the first that matches.
+// hides reports whether the entry first matches everything that a later entry does, so that the later one has no
+// effect.
 func (c *Config) hides(first, later Pool) bool {
 	for _, name := range later.Repositories {
 		repo, _ := c.Named(name) // an invalid name matches nothing

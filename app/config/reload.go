@@ -26,7 +26,7 @@ func (c *Config) canReplace(running *Config, found []error) error {
 		return errors.New("the file is empty; write the settings, or {} to have none")
 	case shorter && running.shape.endsLine && !c.shape.endsLine:
 		return errors.New("the file ends in the middle of a line, so it may be cut off; complete it, and end it with a line break")
-	case len(found) > 0: // a key that cannot be read has not changed
+	case len(found) > 0: // an unreadable secret would look changed, so report only the mistakes
 		return nil
 	}
 	if keys := c.needRestart(running); len(keys) > 0 {
@@ -48,7 +48,7 @@ func (c *Config) needRestart(running *Config) (keys []string) {
 		{"groupKey", c.GroupKey.Equal(running.GroupKey)},
 		{"setupKey", c.SetupKey.Equal(running.SetupKey)},
 		{"pool", c.Pool == running.Pool},
-		{"pools", (len(c.Pools) == 0) == (len(running.Pools) == 0)}, // the first entry renames the queues
+		{"pools", (len(c.Pools) == 0) == (len(running.Pools) == 0)}, // adding or removing all pools renames queues
 	} {
 		if !setting.same {
 			keys = append(keys, setting.key)

@@ -105,7 +105,7 @@ func (v *validator) checkRequirements(c *Config, key string, r Rule) {
 // checkPeople requires a person or a team on each forge of a rule, because nobody could meet it on the others.
 func (v *validator) checkPeople(c *Config, key string, r Rule) {
 	forges := c.forgesOf(r)
-	if len(forges) == 0 { // before the setup, which checks again
+	if len(forges) == 0 { // no forge is set up yet; the setup page checks again
 		return
 	}
 	of := func(forge engine.Instance, who string) bool {
@@ -146,7 +146,8 @@ func (c *Config) forgesOf(r Rule) (forges []engine.Instance) {
 	return forges
 }
 
-// checkSharing refuses apply credentials that an environment without a rule has too. Its repository could use them there.
+// checkSharing refuses apply credentials that are shared between an environment under a rule and one under none. A
+// repository could use them in the latter to avoid the rule.
 func (v *validator) checkSharing(c *Config) {
 	if len(c.Rules) == 0 {
 		return

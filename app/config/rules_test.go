@@ -76,8 +76,8 @@ func TestAPolicyIsReadFromAKubernetesVolume(t *testing.T) {
 	dir := t.TempDir()
 	hashOf := func(text string) string {
 		data := filepath.Join(dir, "..data")
-		_ = os.Mkdir(data, 0o700)                                     // the second call finds it
-		_ = os.Symlink("..data/a.rego", filepath.Join(dir, "a.rego")) // and the link
+		_ = os.Mkdir(data, 0o700)                                     // exists on the second call
+		_ = os.Symlink("..data/a.rego", filepath.Join(dir, "a.rego")) // likewise
 		if err := os.WriteFile(filepath.Join(data, "a.rego"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

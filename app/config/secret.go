@@ -25,10 +25,11 @@ const redacted = "[redacted]"
 // Value is what the secret stands for, without the line end a file closes with.
 func (s Secret) Value() []byte { return []byte(s.value) }
 
-// Equal compares what two resolved secrets stand for. Their texts do not tell: all stored ones have the same.
+// Equal compares the values of two resolved secrets. It cannot compare their text, which is the same placeholder for
+// all stored secrets.
 func (s Secret) Equal(other Secret) bool { return s.value == other.value }
 
-// sameSource is Equal for secrets that may be unresolved, as those of another pool are.
+// sameSource is like Equal, but compares the references if a secret is unresolved, as those of another worker pool are.
 func (s Secret) sameSource(other Secret) bool {
 	if s.value != "" && other.value != "" {
 		return s.Equal(other)
@@ -79,8 +80,7 @@ func mistake(node *yaml.Node, text string) error {
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: %s", node.Line, text)}}
 }
 
-// resolve reads what the secret refers to. Relative files stand beside the
-// configuration file in dir.
+// resolve reads what the secret refers to. A relative path is resolved against dir, the configuration file's directory.
 func (s *Secret) resolve(dir string, env map[string]string) error {
 	if name, ok := strings.CutPrefix(s.text, "env:"); ok {
 		s.value = env[name]

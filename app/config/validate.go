@@ -162,8 +162,8 @@ func (s CredentialsSet) validate(v *validator, key string) {
 // gitAccess matches the variables that give git access to private modules.
 var gitAccess = regexp.MustCompile(`^GIT_(CONFIG_(COUNT|KEY_\d+|VALUE_\d+|GLOBAL)|SSH|SSH_COMMAND|SSH_VARIANT|ASKPASS|SSL_(CAINFO|CAPATH|CERT|KEY)|USER|USERNAME|PASSWORD|TOKEN)$`)
 
-// Reserved tells whether a variable steers the tools we run, or us, rather than
-// a provider: it is never passed on, wherever it comes from.
+// Reserved reports whether a variable controls chant or its tools, rather than a provider. Such a variable is never
+// passed on, wherever it comes from.
 func Reserved(name string) bool {
 	if gitAccess.MatchString(name) {
 		return false

@@ -148,7 +148,7 @@ func (p *play) waveGate(ctx context.Context) error {
 	return p.check("listener", "listener", "hands 443 on to 8443")
 }
 
-// opens approves what waits at a gate of a green commit.
+// opens has Alice approve a gate of a merge commit, and waits for the apply.
 func (p *play) opens(ctx context.Context, pr *forgetest.Pull, merge, gate string) error {
 	line, err := p.approveLine(ctx, pr, "green-"+merge[:12]+" "+gate)
 	if err != nil {

@@ -16,8 +16,7 @@ import (
 	"github.com/chant-bot/chant/examples"
 )
 
-// loadedExample is an example as a repository that has its files is read, and its
-// README.
+// loadedExample loads an example as chant loads a repository, and reads its README.
 func loadedExample(t *testing.T, name string) (p project.Project, readme string) {
 	t.Helper()
 	files, err := examples.Files(name)

@@ -25,7 +25,7 @@ type Options struct {
 	Program   string // the chant binary whose `serve` is started
 	Terraform string // terraform or tofu
 	Out       io.Writer
-	Composed  bool // plays changes that reach their readers instead of the plain loop
+	Composed  bool // play the script about roots that read each other's outputs
 	Keep      bool // leave the server and its pages up until ctx ends
 	Verbose   bool // print every note and whole hashes, instead of only the first note
 }
@@ -36,11 +36,11 @@ type play struct {
 	Options
 	listen string
 	step   int
-	notes  int // how many the script has shown or left out
+	notes  int // notes so far, whether printed or not
 	exited chan error
 }
 
-// script is a world and what is played in it.
+// script is a demo: its setup, and the steps that are played.
 type script struct {
 	opening string
 	world   func(ctx context.Context, dir string) (*World, error)
@@ -70,7 +70,7 @@ func Play(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = p.World.Close() }() // of a directory that is about to go
+	defer func() { _ = p.World.Close() }() // its directory is about to be removed
 	stop, err := p.serve(ctx)
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func Play(ctx context.Context, o Options) error {
 	return nil
 }
 
-// explain adds the server's last words to an error.
+// explain adds the end of the server's log to an error.
 func (p *play) explain(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		err = fmt.Errorf("%w (%w)", err, cause)

@@ -24,7 +24,7 @@ var (
 	dirs = regexp.MustCompile(`"\S*/state/`)
 )
 
-// isQuoted holds what docs/concepts/composed.md quotes against what was printed.
+// isQuoted checks the quotes in docs/concepts/composed.md against what the demo printed.
 func isQuoted(t *testing.T, printed string) {
 	t.Helper()
 	printed = strings.ReplaceAll("\n"+printed, "\n    | ", "\n")

@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// This is the journey of make test: the real program, git and Terraform. Play checks the states after each apply.
+// This is the end-to-end test of make test, with the real program, git and Terraform. Play checks the states after each
+// apply.
 func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
 	printed := play(t, demo.Options{})
 	if notes := regexp.MustCompile(`(?m)(^    \|.*\n)+`).FindAllString(printed, -1); len(notes) != 1 {
@@ -47,7 +48,7 @@ func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
 func play(t *testing.T, o demo.Options) (printed string) {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute) // ends a hang; a loaded machine needs over ten
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Minute) // ends a hang; a busy machine needs over ten minutes
 	defer cancel()
 	var out strings.Builder
 	o.Program, o.Terraform, o.Out = testenv.Chant(t), testenv.Planner(t), &out

@@ -1,7 +1,6 @@
-// Package demo is a small world to run the server in: a forge on loopback with
-// people, a repository whose terraform roots were applied before, and the
-// server's configuration for it. `chant demo` plays the loop in it and the
-// end-to-end tests use it too. It knows nothing of the server's inside.
+// Package demo sets up a small world to run the server in: a forge on loopback with users, a repository whose Terraform
+// roots are already applied, and the server's configuration. `chant demo` and the end-to-end tests use it. It does not
+// depend on the server's internals.
 package demo
 
 import (

@@ -25,7 +25,7 @@ type Body struct {
 
 // Run says which run it is.
 type Run struct {
-	ID     string `json:"id"` // one a repository
+	ID     string `json:"id"` // unique within a repository
 	Repo   string `json:"repo"`
 	Env    string `json:"env"`
 	Op     string `json:"op"`

@@ -12,9 +12,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 )
 
-// backendIn starts a backend of the kind http that keeps its states as files of a
-// directory, and sets BACKEND to its address. It takes no state as long as there is a file
-// named refuse: backend DIR
+// backendIn starts an http backend that stores its states as files in a directory, and sets BACKEND to its address. It
+// refuses to store a state while a file named refuse exists: backend DIR
 func backendIn(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 1 {
 		ts.Fatalf("usage: backend dir")

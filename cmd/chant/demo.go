@@ -12,15 +12,14 @@ import (
 	"github.com/chant-bot/chant/app/demo"
 )
 
-// Demo plays the whole loop on this machine, with no account and nothing
-// installed but git and terraform or tofu.
+// Demo runs a pull request from plan to apply on this machine. It needs no account, and only git and terraform or tofu.
 type Demo struct {
 	Composed bool `help:"Run the demo with dependent components: a group, a round, a wave gate and a resumed failure."`
 	Keep     bool `help:"Keep the server running at the end."`
 	Verbose  bool `help:"Print every note and every approve line in full. Default: only the first note."`
 }
 
-// demoTimeout bounds a demo that nobody asked to keep.
+// demoTimeout limits a demo that runs without --keep.
 const demoTimeout = 5 * time.Minute
 
 // Run implements the command.

@@ -85,7 +85,7 @@ func (all *fakes) command(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// start starts the fake, and says in the environment what a CI job says.
+// start starts the fake forge, and sets the environment variables of a CI job.
 func (all *fakes) start(ts *testscript.TestScript) {
 	f, err := forgetest.NewGitHub(forgetest.Options{})
 	ts.Check(err)

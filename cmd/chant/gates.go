@@ -54,8 +54,7 @@ func (c *ledgerRedactCmd) Run(ctx context.Context, h *cli.Host) error {
 	return cli.RedactLedger(ctx, h, c.RedactOptions)
 }
 
-// ledgerAcceptCmd accepts in the checkout it runs in, or in the clone of a
-// server.
+// ledgerAcceptCmd trusts the remote's ledger again, in the checkout that it runs in or in a server's clone.
 type ledgerAcceptCmd struct {
 	Config     string `help:"Server configuration file. Accepts the ledger in that server's clone instead of this checkout; repeat for each server." placeholder:"FILE" type:"existingfile" and:"server"`
 	Repository string `help:"Repository whose ledger the server accepts." placeholder:"OWNER/NAME" and:"server"`

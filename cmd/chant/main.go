@@ -1,5 +1,5 @@
-// Command chant is the whole program: the server, and the stages of the loop on
-// a command line. Each command here is a thin file; app and app/cli do the work.
+// Command chant is the whole program: the server, and the stages as commands. Each command here is a thin file; app and
+// app/cli do the work.
 package main
 
 import (

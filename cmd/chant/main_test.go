@@ -71,9 +71,8 @@ func scripts(t *testing.T) []string {
 	return append(files, variants...)
 }
 
-// setup gives a script a home with a git identity, and a directory for state
-// that planned code may write. CI is set, so that a machine without a wall runs
-// the scripts too.
+// setup gives a script a home with a git identity, and a directory for state that planned code may write. CI is set, so
+// that a machine without a sandbox runs the scripts too.
 func setup(env *testscript.Env) error {
 	home := filepath.Join(env.WorkDir, "home")
 	state := filepath.Join(env.WorkDir, "state")
@@ -92,7 +91,7 @@ func setup(env *testscript.Env) error {
 	if planner := testenv.Planner(t); filepath.Base(planner) != "terraform" {
 		env.Setenv("CHANT_TERRAFORM", planner)
 	}
-	// For a script that takes everything else from PATH.
+	// PROGRAM lets a script run chant after it has replaced PATH.
 	program, err := osexec.LookPath("chant")
 	if err != nil {
 		return err
@@ -150,8 +149,7 @@ func setenv(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Setenv(args[0], strings.TrimSpace(line))
 }
 
-// copied approves as a person does who copies the line of each gate that the last command
-// said, with their own name in it: copied WHO GATE...
+// copied runs the approve command that the last command printed for each gate, as the given person: copied WHO GATE...
 func copied(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: copied who gate...")

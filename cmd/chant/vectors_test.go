@@ -15,8 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// The vectors stand beside the packages they judge; here the command line is
-// held to the same ones.
+// The test vectors are stored with the packages that they test. These tests run the command line on the same vectors.
 const (
 	digestVectors    = "../../engine/digest/testdata/digest-*.json"
 	changeSetVectors = "../../engine/changeset/testdata/changeset-*.json"
@@ -56,7 +55,7 @@ func readValue(t *testing.T, file string) digest.Value {
 	}
 	v, err := digest.Decode(data)
 	if err != nil {
-		// The one vector that is no JSON of ours is a refusal, read as text.
+		// The only vector that is not valid JSON for chant tests a refusal, and is read as text.
 		return digest.Value{}
 	}
 	return v
@@ -167,7 +166,7 @@ func TestPartPrintsThePublishedParts(t *testing.T) {
 			}
 		}
 		plan := textOf(t, v.Get("showJson"))
-		if string(plan) == "{}" { // the command refuses it; a real empty plan has the same part
+		if string(plan) == "{}" { // the command refuses {}; a real empty plan gives the same part
 			plan = []byte(`{"format_version":"1.2","planned_values":{}}`)
 		}
 		code, out, errs := command(t, plan, append(args, "-")...)

@@ -29,7 +29,7 @@ func (c *Conn) CreateAccount(ctx context.Context, login string) (string, error) 
 			Name: "chant", Scopes: []gitea.AccessTokenScope{"write:repository", "write:issue", "write:user", "read:organization"},
 		})
 	})
-	if err != nil { // not wrapped: a refusal here does not mean that the connection may create no account
+	if err != nil { // no %w: callers would take a refusal here for one to create the account
 		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token yourself: %s", login, err.Error())
 	}
 	return token.Token, nil
@@ -40,7 +40,7 @@ func (c *Conn) AddAdministrator(ctx context.Context, repo engine.Repo, login str
 	_, err := call(ctx, c, request{"adding " + login + " to " + repo.FullName(), needsAdmin}, func(client *gitea.Client) (struct{}, *gitea.Response, error) {
 		resp, err := client.AddCollaborator(repo.Owner, repo.Name, login, gitea.AddCollaboratorOption{Permission: new(gitea.AccessModeAdmin)})
 		if err == nil {
-			resp.StatusCode = http.StatusOK // call reports 204 as not found
+			resp.StatusCode = http.StatusOK // the helper call would report 204 as not found
 		}
 		return struct{}{}, resp, err
 	})
@@ -63,7 +63,7 @@ func (c *Conn) AddAdministratorTeam(ctx context.Context, org, login string) erro
 	_, err = call(ctx, c, r, func(client *gitea.Client) (struct{}, *gitea.Response, error) {
 		resp, err := client.AddTeamMember(team.ID, login)
 		if err == nil {
-			resp.StatusCode = http.StatusOK // call reports 204 as not found
+			resp.StatusCode = http.StatusOK // the helper call would report 204 as not found
 		}
 		return struct{}{}, resp, err
 	})

@@ -90,7 +90,7 @@ func typed(r request, resp *gitea.Response, err error) error {
 	case http.StatusForbidden:
 		return denied.Error(r.what, r.needs, err.Error())
 	case http.StatusUnauthorized:
-		// In brackets: what follows "token:" is hidden from people.
+		// Use parentheses, because log masking hides whatever follows "token:".
 		return fmt.Errorf("%s: the server refused the token (%w)", r.what, err)
 	case http.StatusUnprocessableEntity, http.StatusBadRequest, http.StatusMethodNotAllowed,
 		http.StatusRequestEntityTooLarge, http.StatusLocked:

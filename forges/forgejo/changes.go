@@ -50,8 +50,8 @@ func (c *Conn) pulls(ctx context.Context, repo engine.Repo, state gitea.StateTyp
 	return pulls, err
 }
 
-// ChangesOfCommit lists the pull request that was merged as a commit: the
-// servers know only that one, and of a rebase only the last commit.
+// ChangesOfCommit lists the pull request that was merged as a commit. The servers link no other commit to a pull
+// request, and after a rebase only the last one.
 func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string) ([]engine.Change, error) {
 	if err := checkSHA(sha); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func ofRepo(repo engine.Repo, err error, pulls ...*gitea.PullRequest) error {
 }
 
 func (c *Conn) changes(pulls []*gitea.PullRequest) []engine.Change {
-	seen := map[int64]bool{} // a list that moves while it is read repeats items
+	seen := map[int64]bool{} // a list that changes between pages can repeat items
 	var changes []engine.Change
 	for _, p := range pulls {
 		if !seen[p.ID] {

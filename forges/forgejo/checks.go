@@ -44,7 +44,7 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 		if actor(s.Creator).ID != self.ID {
 			run := checkRun(s, c.absolute(s.TargetURL))
 			run.PushID = first[pushRun(s)]
-			if run.PushID != 0 && s.Description == "Has been cancelled" { // Actions reports that as a failure
+			if run.PushID != 0 && s.Description == "Has been cancelled" { // Actions reports a cancel as a failure
 				run.Conclusion = "cancelled"
 			}
 			runs = append(runs, run)

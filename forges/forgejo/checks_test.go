@@ -36,7 +36,7 @@ func TestStatusesAreWrittenAndReadBack(t *testing.T) {
 	}
 }
 
-// The servers take all of these (fact 7).
+// Forgejo and Gitea would accept all of these.
 func TestAStatusNoOtherForgeTakesIsNotSent(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {

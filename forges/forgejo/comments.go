@@ -44,7 +44,7 @@ func (c *Conn) Comment(ctx context.Context, repo engine.Repo, ref engine.Comment
 				return found, nil
 			}
 		}
-	case engine.CommitComment: // there are none
+	case engine.CommitComment: // these servers have no commit comments
 	}
 	return forges.Comment{}, fmt.Errorf("%s: %w", what, forges.ErrNotFound)
 }

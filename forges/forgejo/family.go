@@ -29,8 +29,8 @@ import (
 // ghost stands for every deleted account.
 const ghost = -1
 
-// actor of an account; a deleted one becomes the zero Actor. Neither server
-// marks bots, so only the server's own accounts are told.
+// actor converts an account; a deleted one becomes the zero Actor. Neither server marks bots, so only the server's own
+// accounts count as bots.
 func actor(u *gitea.User) engine.Actor {
 	if u == nil || u.ID == ghost || u.ID == 0 {
 		return engine.Actor{}

@@ -36,10 +36,9 @@ const (
 	apiPath = "/api/v1/"
 )
 
-// Config says where the server is and who we are there. The token is an
-// account's own; it needs the scopes write:repository, write:issue, read:user
-// and read:organization, and the account must be an administrator of each
-// repository, for only those may ask what others may do.
+// Config has the server's address and the token. The token needs the scopes write:repository, write:issue, read:user
+// and read:organization. Its account must be an administrator of each repository, because only administrators may read
+// other users' permissions.
 type Config struct {
 	Instance engine.Instance
 	// APIURL is the base of the REST API and ends in /api/v1/. Empty means
@@ -64,7 +63,7 @@ type Conn struct {
 	mu    sync.Mutex
 	self  engine.Actor
 	names map[int64]named   // by repository id
-	known map[authored]bool // authors with a merged pull request; that stays so
+	known map[authored]bool // authors known to have a merged pull request
 }
 
 // Callers ask for the optional interfaces at run time, so only this list notices a missing method.
@@ -124,8 +123,7 @@ func rootURL(c Config) (*url.URL, error) {
 // Instance is the server this connection reaches.
 func (c *Conn) Instance() engine.Instance { return c.config.Instance }
 
-// For returns the connection itself, for one token serves every repository it
-// sees.
+// For returns the connection itself, because one token serves every repository that it can see.
 func (c *Conn) For(_ context.Context, repo engine.Repo) (forges.Forge, error) {
 	return c, c.mine(repo)
 }
@@ -137,8 +135,8 @@ func (c *Conn) mine(repo engine.Repo) error {
 	return nil
 }
 
-// sdk is a client for one call: the library keeps the context in the client.
-// No server version is named, so it asks for none and sends every call.
+// sdk returns a client for one call, because the library keeps the context in the client. It sets no server version, so
+// the library neither asks for one nor refuses a call for it.
 func (c *Conn) sdk(ctx context.Context) (*gitea.Client, error) {
 	client, err := gitea.NewClient(c.root.String(),
 		gitea.SetHTTPClient(c.http), gitea.SetContext(ctx), gitea.SetGiteaVersion(""), gitea.SetUserAgent("chant"))

@@ -207,8 +207,7 @@ func TestAForkAndADeletedForkAreForks(t *testing.T) {
 	}
 }
 
-// A push to refs/for needs no more than reading, and the head it makes is said
-// to be in the base repository.
+// A push to refs/for needs only read access, yet the API reports its head as in the base repository.
 func TestAHeadWithoutABranchIsAForks(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {
@@ -288,7 +287,7 @@ func TestListsAreReadToTheirEnd(t *testing.T) {
 				must(w.As(w.bob).Review(p, "COMMENT", fmt.Sprint("review ", i)))(t)
 				must(w.repo.SetCheck(p.Head(), fmt.Sprint("unit ", i), "completed", "success"))(t)
 			}
-			// One that is not submitted is counted and not shown.
+			// A pending review is counted in the total, but not listed.
 			must(w.As(w.alice).StartReview(p, "not yet"))(t)
 			if got := must(w.conn.Reviews(t.Context(), w.key, p.Number))(t); len(got) != 53 {
 				t.Errorf("%d reviews", len(got))

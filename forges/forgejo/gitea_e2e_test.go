@@ -141,7 +141,7 @@ func (w journey) change(t *testing.T) {
 		t.Fatalf("%+v", open)
 	}
 	got.Updated = open[0].Updated
-	if open[0] != got { // only the list has that time
+	if open[0] != got { // only the list has Updated
 		t.Fatalf("%+v", open)
 	}
 	authors := must(w.conn.Authors(t.Context(), w.repo, w.number))(t)
@@ -167,8 +167,8 @@ func (w journey) coAuthors(t *testing.T) {
 	}
 }
 
-// strangers opens pull requests as somebody who may only read: from a fork, and
-// by a push to refs/for, whose head stands in the base repository.
+// strangers opens pull requests as somebody who may only read: from a fork, and by a push to refs/for, whose head is in
+// the base repository.
 func (w journey) strangers(t *testing.T) {
 	w.Do(t, "erin", "POST", "repos/acme/infra/forks", object{}, nil)
 	body := object{"branch": "main", "new_branch": "evil", "message": "x", "content": base64.StdEncoding.EncodeToString([]byte("x\n"))}

@@ -115,7 +115,7 @@ func (c *Conn) EnsureWebhook(ctx context.Context, repo engine.Repo, url, secret 
 			resp, err := client.DeleteRepoHook(owner, name, h.ID)
 			return struct{}{}, resp, err
 		})
-		if err != nil && !errors.Is(err, forges.ErrNotFound) { // call reports 204 as not found
+		if err != nil && !errors.Is(err, forges.ErrNotFound) { // the helper call reports 204 as not found
 			return forges.Webhook{}, err
 		}
 	}

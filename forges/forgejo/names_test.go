@@ -70,8 +70,8 @@ func TestARenamedRepositoryIsFoundAndItsOldNameNeverWrittenTo(t *testing.T) {
 	}
 }
 
-// Reading a pull request proves the names for what is then said of it, and for no
-// longer; a write that fails proves nothing any more.
+// After a pull request is read, the repository's cached name is trusted for writes only briefly. A failed write drops
+// it.
 func TestAWriteRestsOnNamesThatWereProvenAMomentAgo(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {
@@ -111,8 +111,8 @@ func TestAWriteRestsOnNamesThatWereProvenAMomentAgo(t *testing.T) {
 	}
 }
 
-// What is believed of the names for a minute may be wrong where another
-// repository took them in between; a pull request that is another's shows it.
+// A cached name can be wrong if another repository has taken it within the minute. The pull request's repository ID
+// reveals that.
 func TestAChangeOfARepositoryThatTookTheNameIsNotRead(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {
@@ -175,8 +175,8 @@ func TestRateLimitsAreTypedAndHeld(t *testing.T) {
 	}
 }
 
-// The server still works on a push: that passes, so it is worth a retry and
-// neither a refusal nor a thing that is gone.
+// A 409 means that the server is still processing a push. That is worth a retry, and is neither a refusal nor a missing
+// object.
 func TestAConflictAndAServersFaultAreWorthARetryAndNotRepeatedHere(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {

@@ -11,9 +11,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-// What docs/getting-started/install-forgejo.md says of protecting: the rules keep the ledger and
-// the tags for chant alone, though somebody else may write or even administer, and
-// no rule reaches a lease.
+// The protection rules of docs/getting-started/install-forgejo.md reserve the ledger and the tags for chant, even
+// against writers and administrators. They do not block the refs of leases.
 func (s server) protection(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "clone")

@@ -48,7 +48,7 @@ func pushOf(a *gitea.Activity) (push forges.Push, named bool) {
 	push = forges.Push{After: content.HeadCommit.SHA, By: actor(a.ActUser)}
 	compared := content.CompareURL[strings.LastIndexByte(content.CompareURL, '/')+1:]
 	before, _, _ := strings.Cut(compared, "...")
-	if checkSHA(before) == nil && strings.Trim(before, "0") != "" { // a new branch is compared with the default branch, by name
+	if checkSHA(before) == nil && strings.Trim(before, "0") != "" { // for a new branch, this is the default branch's name
 		push.Before = before
 	}
 	return push, true

@@ -39,7 +39,7 @@ func TestVerdictsAreReadWithTheirCommit(t *testing.T) {
 	}
 }
 
-// Nothing is sent for a dismissal (fact 3), so it has to be seen here.
+// The server sends no webhook for a dismissal, so the API must show it.
 func TestADismissedVerdictIsDismissed(t *testing.T) {
 	t.Parallel()
 	for name, start := range servers() {

@@ -29,8 +29,8 @@ func writesCode(t *gitea.Team) bool {
 
 // repoTeams sorts the teams of a repository by their access to its code.
 type repoTeams struct {
-	unreported []*gitea.Team // they write, but their members' permission does not show it
-	others     []*gitea.Team // they do not write
+	unreported []*gitea.Team // teams that write code, though their members' permission does not show it
+	others     []*gitea.Team // teams that do not write code
 }
 
 func (c *Conn) repoTeams(ctx context.Context, repo engine.Repo) (teams repoTeams, err error) {

@@ -23,8 +23,7 @@ const (
 	byAnyone                 // no credentials
 )
 
-// route is one endpoint. A repository's route is written without the
-// repository, which dialect.place cuts off.
+// route is one endpoint. The path of a repository's route omits the part that names the repository.
 type route struct {
 	method, path string
 	// needs is the permission that dialect.allow checks. On GitHub it may list alternatives, as in

@@ -122,7 +122,7 @@ func (c *call) spend(points int) {
 	}
 	remaining := rateLimit - w.used
 	if !b.enforced {
-		remaining = max(1, remaining) // at 0 a client stops by itself
+		remaining = max(1, remaining) // at 0, a client would stop sending
 	}
 	switch c.f.dialect.(type) {
 	case github:

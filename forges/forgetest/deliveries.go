@@ -39,7 +39,7 @@ type Delivery struct {
 	// Dropped: a fault lost it.
 	Dropped bool
 
-	precise string // message.precise
+	precise string // see message.precise
 	hook    *hook
 }
 

@@ -5,9 +5,8 @@ import (
 	"net/http"
 )
 
-// dialect is how one forge speaks: what its API looks like, how it words an
-// event, and the rules of its own. The state is the same for all and knows no
-// dialect. Every method but token and refuse is called with Forge.mu held.
+// dialect has what is specific to one forge: its API, its webhooks and its own rules. The state is shared by all
+// dialects and does not depend on them. Every method but token and refuse is called with Forge.mu held.
 type dialect interface {
 	protocol
 	wording
@@ -18,8 +17,8 @@ type dialect interface {
 type protocol interface {
 	// routes are the endpoints, without habits.api in front.
 	routes() []route
-	// place cuts the repository off an API path in its escaped parts and names
-	// it in params, as "repository" (an id) or as "owner" and "repo".
+	// place strips the repository from the escaped segments of an API path. It stores it in params, as "repository" (an
+	// ID) or as "owner" and "repo".
 	place(path []string, params map[string]string) (rest []string, inRepo bool)
 	// moved refuses a request under a former name of a repository, or sends it
 	// on.
@@ -40,7 +39,7 @@ type protocol interface {
 
 // wording is how a dialect turns events into webhooks.
 type wording interface {
-	// messages words an event: none, one or several deliveries.
+	// messages returns the webhooks for an event: none, one or several.
 	messages(ctx context.Context, e event) ([]message, error)
 	// loud reports whether the ref change c, one of those in a push, gets a webhook.
 	loud(push []refChange, c refChange) bool
@@ -57,9 +56,8 @@ type rules interface {
 	// report is how CI tells its result here: state is "queued",
 	// "in_progress" or "completed", conclusion as GitHub names them.
 	report(r *Repo, sha, name, state, conclusion string) (CheckRun, *APIError)
-	// verdict refuses a review this forge would not take, and does what a new
-	// verdict does to earlier ones. ask is "APPROVE", "REQUEST_CHANGES",
-	// "COMMENT", or empty for one that nobody sees yet.
+	// verdict refuses a review that this forge would not accept, and applies a new review's effect on earlier ones. ask
+	// is "APPROVE", "REQUEST_CHANGES", "COMMENT", or empty for a pending review.
 	verdict(p *Pull, by *User, ask, body string) *APIError
 }
 
@@ -76,8 +74,7 @@ type habits struct {
 	// body of a review is under "". A kind that is not among them does not
 	// exist here.
 	anchors map[CommentKind]string
-	// presser commits what a button of the web pages merges; the zero Person
-	// means whoever pressed it.
+	// presser is the committer of a merge made with a web button. The zero Person means the user who pressed it.
 	presser Person
 	// maxBody is the most characters of a comment, 0 for any number.
 	maxBody int
@@ -132,7 +129,7 @@ type message struct {
 	appsOnly       bool // no webhook of a repository gets it
 }
 
-// emit tells every webhook of an event. The caller holds mu.
+// emit sends an event to every webhook. The caller holds mu.
 func (f *Forge) emit(ctx context.Context, e event) error {
 	messages, err := f.dialect.messages(ctx, e)
 	for _, m := range messages {
@@ -141,7 +138,7 @@ func (f *Forge) emit(ctx context.Context, e event) error {
 	return err
 }
 
-// tell is emit for an event whose wording reads nothing that can fail.
+// tell is like emit, for an event whose webhooks can be built without an error.
 func (f *Forge) tell(e event) { _ = f.emit(f.life, e) }
 
 func (f *Forge) tellPull(action string, p *Pull, by *User, from map[string]string) {

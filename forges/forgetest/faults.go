@@ -79,7 +79,7 @@ func (x *Faults) add(f *requestFault) {
 // Fail answers with a status before anything was done.
 func (x *Faults) Fail(m Match, status, times int) {
 	x.add(&requestFault{Match: m, left: times, answer: func(w http.ResponseWriter, _ *http.Request) {
-		if status == http.StatusForbidden { // a page would be a proxy's refusal, not the forge's
+		if status == http.StatusForbidden { // an HTML page would look like a proxy's refusal
 			x.dialect.refuse(w, &APIError{Status: status, Message: "Forbidden"})
 			return
 		}

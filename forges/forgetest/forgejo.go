@@ -44,7 +44,7 @@ func (d forgejo) routes() []route {
 	return slices.Concat(d.setupRoutes(), d.repoRoutes(), d.pullRoutes(), d.talkRoutes(), d.peopleRoutes())
 }
 
-// place: a repository goes by its names; its id finds it at one endpoint only.
+// place finds a repository by its owner and name. Only one endpoint takes an ID.
 func (d forgejo) place(path []string, params map[string]string) ([]string, bool) {
 	if path[0] == "repos" && len(path) >= 3 {
 		params["owner"], params["repo"] = path[1], path[2]
@@ -156,8 +156,8 @@ func (d forgejo) checkStatus(r *Repo, sha string, _ Status) *APIError {
 	return nil
 }
 
-// report sets a commit status: that is all CI has. Each change is a new one,
-// and its link is a path without a host.
+// report sets a commit status, which is the only way that CI reports here. Each change adds a new status, whose link is
+// a path without a host.
 func (d forgejo) report(r *Repo, sha, name, state, conclusion string) (CheckRun, *APIError) {
 	states := map[string]string{"": "pending", "success": "success", "skipped": d.family.skipped}
 	said, ok := states[conclusion]

@@ -21,14 +21,14 @@ func (d forgejo) pullRoutes() []route {
 	}
 }
 
-// reviewRequest is a question for a review that was not answered.
+// reviewRequest is a request for a review that has not been answered.
 type reviewRequest struct {
 	id int64
 	of *User
 }
 
-// RequestReview asks somebody for a review. On Forgejo and Gitea the question is
-// listed among the reviews until it is answered.
+// RequestReview asks somebody for a review. On Forgejo and Gitea the request is listed among the reviews until it is
+// answered.
 func (p *Pull) RequestReview(of, by *User) {
 	p.f.mu.Lock()
 	defer p.f.mu.Unlock()
@@ -88,7 +88,7 @@ func (d forgejo) listIssues(c *call) (int, any, *APIError) {
 	return 200, eachOf(c, list, d.renderIssue), nil
 }
 
-// getPull shows what is known of mergeability and starts to find it out.
+// getPull returns the last known mergeability, and starts to compute it again.
 func (d forgejo) getPull(c *call) (int, any, *APIError) {
 	p, err := c.pull()
 	if err != nil {
@@ -178,7 +178,7 @@ func (d forgejo) getReview(c *call) (int, any, *APIError) {
 	return 200, d.renderReview(v), nil
 }
 
-// reviewComments has one page and no length.
+// reviewComments returns one page, without a total count.
 func (d forgejo) reviewComments(c *call) (int, any, *APIError) {
 	v, err := d.review(c)
 	if err != nil {

@@ -17,7 +17,7 @@ func (d forgejo) messages(ctx context.Context, e event) ([]message, error) {
 		return d.statusMessages(ctx, e)
 	case pushEvent:
 		return d.pushMessages(ctx, e)
-	case checkEvent, repoEvent, hookEvent: // there are no checks; a rename and a new webhook are not told of
+	case checkEvent, repoEvent, hookEvent: // no webhook for checks, renames or new webhooks
 	}
 	return nil, nil
 }

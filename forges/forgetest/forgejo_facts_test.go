@@ -160,7 +160,7 @@ func TestEventsOfForgejoAndGiteaComeInTheirOrderAndWords(t *testing.T) {
 				"push refs/heads/topic", "pull_request_sync synchronized",
 				"pull_request_comment created", "pull_request_comment edited", "pull_request_comment deleted",
 				"pull_request_review_request review_requested",
-				"pull_request_review_rejected reviewed", "pull_request_review_approved reviewed", // and nothing of the dismissal
+				"pull_request_review_rejected reviewed", "pull_request_review_approved reviewed", // no dismissal event
 				"pull_request closed", "pull_request reopened", "pull_request closed", "push refs/heads/main",
 				"push refs/tags/v1.0.0", "create " + full("tags", "v1.0.0"),
 				"push refs/tags/light", "create " + full("tags", "light"),

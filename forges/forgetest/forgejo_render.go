@@ -58,8 +58,8 @@ func shownTitle(p *Pull) string {
 	return p.title
 }
 
-// renderPull is a pull request, in a list and alone. Mergeability is found out
-// in the background and is no fact. Once merged, the base is at the merge.
+// renderPull renders a pull request, for a list or by itself. Its mergeability is computed in the background, so it may
+// be stale. After the merge, the base's commit is the merge commit.
 func (d forgejo) renderPull(p *Pull) object {
 	reviewers := []object{}
 	for _, r := range p.requested {

@@ -59,8 +59,7 @@ type Forge struct {
 	// Faults scripts what goes wrong.
 	Faults *Faults
 
-	// life is the fake's own: its Go methods act as people do, without a
-	// context.
+	// life is the context of the fake's Go methods, which take none.
 	life context.Context //nolint:containedctx // see above
 	end  context.CancelFunc
 

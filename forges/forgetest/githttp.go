@@ -110,7 +110,7 @@ func (f *Forge) runGit(w http.ResponseWriter, r *http.Request, repo *Repo, by *g
 	default:
 		out, err = run()
 	}
-	if err != nil && (out == "" || advertise) { // else git has told the client
+	if err != nil && (out == "" || advertise) { // otherwise git's output has told the client
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}

@@ -15,7 +15,7 @@ func (d github) commentRoutes() []route {
 		{method: "GET", path: "/issues/comments/{comment}", repo: true, needs: issueRead, handle: d.getComment(IssueComment)},
 		{method: "PATCH", path: "/issues/comments/{comment}", repo: true, needs: issueWrite, handle: d.patchComment(IssueComment)},
 		{method: "DELETE", path: "/issues/comments/{comment}", repo: true, needs: issueWrite, handle: d.dropComment(IssueComment)},
-		// Reactions on issue comments know no alternative to the Issues permission.
+		// Reactions on issue comments need the Issues permission; Pull requests is not enough.
 		{method: "GET", path: "/issues/comments/{comment}/reactions", repo: true, needs: "issues:read", handle: d.listReactions(IssueComment)},
 		{method: "POST", path: "/issues/comments/{comment}/reactions", repo: true, needs: "issues:write", handle: d.postReaction(IssueComment)},
 		{method: "GET", path: "/issues/{number}/comments", repo: true, needs: issueRead, handle: d.listComments(IssueComment)},

@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// eventPermissions says which permission lets an app receive an event (forge
-// facts 1.2). Events not listed need none.
+// eventPermission returns the permission that an app needs to receive an event, or "" if it needs none.
 func eventPermission(event string) string {
 	switch event {
 	case "pull_request", "pull_request_review", "pull_request_review_comment":
@@ -94,7 +93,7 @@ func (d github) messages(ctx context.Context, e event) ([]message, error) {
 			payload["changes"] = object{"owner": object{"from": object{"user": d.renderUser(d.accounts[lower(e.from["owner"])])}}}
 		}
 		return d.one("repository", e, payload)
-	case hookEvent: // names no installation and no repository
+	case hookEvent: // its payload names no installation and no repository
 		d.send(e.hook, message{event: "ping", payload: d.pingPayload(e.hook)}, nil, nil)
 	}
 	return nil, nil
@@ -230,9 +229,8 @@ func (d github) emitInstallationRepos(in *Installation, r *Repo, added bool) {
 	d.send(in.app.hook, message{event: "installation_repositories", payload: payload}, nil, nil)
 }
 
-// QueueGroup puts pull requests into one merge queue group: their merge stands
-// on a temporary branch, and the queue asks for the required statuses on it.
-// The event lists no pull request.
+// QueueGroup puts pull requests into one merge queue group: their merge is on a temporary branch, and the queue asks
+// for the required statuses on it. The event lists no pull request.
 func (r *Repo) QueueGroup(by *User, pulls ...*Pull) (string, error) {
 	if len(pulls) == 0 {
 		return "", errors.New("a group needs a pull request")

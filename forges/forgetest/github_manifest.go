@@ -55,7 +55,7 @@ func (d github) registerApp(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	for _, event := range m.Events {
-		if m.Permissions[eventPermission(event)] == "" { // as for installation, which every app gets
+		if m.Permissions[eventPermission(event)] == "" { // GitHub also refuses "installation", which every app gets
 			http.Error(w, "Default events are not supported by permissions: "+event, http.StatusUnprocessableEntity)
 			return
 		}

@@ -86,7 +86,7 @@ func (d github) renderPull(p *Pull) object {
 	o := d.renderPullItem(p)
 	commits, err := p.commitsOf(d.life)
 	if err != nil {
-		commits = nil // the shape matters more than the count
+		commits = nil // return a valid object even without the count
 	}
 	o["merged"], o["merged_by"] = !p.mergedAt.IsZero(), d.renderUser(p.mergedBy)
 	o["mergeable"], o["rebaseable"], o["mergeable_state"] = nil, nil, "unknown"

@@ -277,10 +277,10 @@ func (d gitlab) header(s Delivery) http.Header {
 	key, signs := strings.CutPrefix(s.hook.secret, "whsec_")
 	switch {
 	case signs:
-		raw, _ := base64.StdEncoding.DecodeString(key) // what is no key signs with none
+		raw, _ := base64.StdEncoding.DecodeString(key) // an invalid key signs as an empty one
 		at := strconv.FormatInt(d.options.Now().Unix(), 10)
 		mac := hmac.New(sha256.New, raw)
-		_, _ = fmt.Fprintf(mac, "%s.%s.%s", s.GUID, at, s.Body) // a hash takes everything
+		_, _ = fmt.Fprintf(mac, "%s.%s.%s", s.GUID, at, s.Body) // writing to a hash cannot fail
 		header.Set("Webhook-Id", s.GUID)
 		header.Set("Webhook-Timestamp", at)
 		header.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil)))
@@ -318,8 +318,7 @@ func notFoundAs(what string) *APIError {
 	return &APIError{Status: http.StatusNotFound, Message: "404 " + what + " Not Found"}
 }
 
-// verdict: on the Free tier every Developer approves, the author too. What is
-// written with a review is a note.
+// verdict lets every Developer approve, even the author, as on the Free tier. A review's text becomes a note.
 func (d gitlab) verdict(p *Pull, by *User, ask, body string) *APIError {
 	if ask != "COMMENT" && ask != "" && !atLeast(p.Repo.roleOf(by), "write") {
 		return &APIError{Status: http.StatusUnauthorized, Message: "401 Unauthorized"}
@@ -330,7 +329,7 @@ func (d gitlab) verdict(p *Pull, by *User, ask, body string) *APIError {
 	return d.addComment(&comment{kind: IssueComment, repo: p.Repo, pull: p, author: by, body: body})
 }
 
-// approvers are the accounts whose approval stands, in the order they approved.
+// approvers returns the current approvals, in the order in which they were given.
 func (p *Pull) approvers() []*review {
 	var stand []*review
 	for _, v := range p.reviewsOf() {

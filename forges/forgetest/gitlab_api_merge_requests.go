@@ -20,7 +20,7 @@ func (d gitlab) mergeRequestRoutes() []route {
 	}
 }
 
-// pulls lists the merge requests that are kept, oldest first.
+// pulls lists the merge requests for which keep returns true, oldest first.
 func (d gitlab) pulls(r *Repo, keep func(*Pull) bool) []*Pull {
 	var out []*Pull
 	for _, p := range sortedPulls(r) {
@@ -128,7 +128,7 @@ func (d gitlab) renderLanded(p *Pull, o object) {
 		o["squash_commit_sha"], o["squash"] = p.landed, true
 	case "rebase":
 		o["sha"] = p.landed
-	case "train": // the rebased commits are named nowhere
+	case "train": // GitLab does not report the rebased commits
 	default:
 		if p.landed != p.head.sha {
 			o["merge_commit_sha"] = p.landed

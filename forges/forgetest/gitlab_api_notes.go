@@ -170,7 +170,7 @@ func (d gitlab) putNote(c *call) (int, any, *APIError) {
 	return 200, d.renderNote(n), nil
 }
 
-// emojiNames are GitLab's names where they differ from those of the state.
+// emojiNames are GitLab's names where they differ from the fake's own.
 var emojiNames = map[string]string{"+1": "thumbsup", "-1": "thumbsdown", "hooray": "tada", "laugh": "laughing"}
 
 func (d gitlab) renderEmoji(n *comment, r reaction) object {

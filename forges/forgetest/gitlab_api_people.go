@@ -59,7 +59,7 @@ func (d gitlab) renderUser(u *User) object {
 	}
 }
 
-// renderFullUser is an account read alone: only there stands whether it is a bot.
+// renderFullUser renders an account as its own endpoint does. Only that says whether it is a bot.
 func (d gitlab) renderFullUser(u *User) object {
 	o := d.renderUser(u)
 	o["bot"], o["created_at"], o["public_email"] = u.Type == typeBot, stamp(d.now()), u.publicEmail
@@ -137,8 +137,8 @@ func (d gitlab) getMember(c *call) (int, any, *APIError) {
 	return 200, o, nil
 }
 
-// getGroupMember shows direct members. Who was only invited is none; who cannot
-// see the group gets the same answer.
+// getGroupMember returns a direct member. An invited user, and any user of a group that the caller cannot see, is not
+// found.
 func (d gitlab) getGroupMember(c *call) (int, any, *APIError) {
 	t, u := d.teams[lower(c.params["group"])], d.accountWithID(c.id("user"))
 	if t == nil || u == nil || t.members[u.ID] != "active" {

@@ -66,7 +66,7 @@ func (d gitlab) messages(ctx context.Context, e event) ([]message, error) {
 		}
 	case pushEvent:
 		return d.pushMessages(ctx, e)
-	case repoEvent, hookEvent: // a project's webhook hears of neither
+	case repoEvent, hookEvent: // a project's webhook gets neither event
 	}
 	return nil, nil
 }
@@ -169,8 +169,8 @@ func (d gitlab) pullMessages(e event) []message {
 	return []message{d.pullMessage(e, "update", changes, "")}
 }
 
-// resetApprovals takes approvals away when the project has it so, and says that
-// the system did it.
+// resetApprovals removes the approvals after a push, if the project is set to. Its webhook is marked as a system
+// action.
 func (d gitlab) resetApprovals(e event) []message {
 	if !d.state.resets[e.repo] || len(e.pull.approvers()) == 0 {
 		return nil
@@ -197,7 +197,7 @@ func (d gitlab) reviewMessages(e event) []message {
 	return nil
 }
 
-// noteMessages tells of what was written and changed, never of what was deleted.
+// noteMessages returns the webhooks for a new or edited note. A deleted one has none.
 func (d gitlab) noteMessages(ctx context.Context, e event) ([]message, error) {
 	n, action := e.comment, map[string]string{"created": "create", "edited": "update"}[e.action]
 	if action == "" {

@@ -27,7 +27,7 @@ type lab struct {
 
 func newLab(t *testing.T, secret string) lab {
 	t.Helper()
-	began := time.Now() // and it stays that time: what is of one second has one event id
+	began := time.Now() // the clock stays there, because events of one second share an ID
 	f := forgetest.Must(forgetest.NewGitLab(forgetest.Options{Dir: t.TempDir(), Now: func() time.Time { return began }}))
 	t.Cleanup(func() {
 		if err := f.Close(); err != nil {
@@ -93,7 +93,7 @@ func TestGitLabTellsOfAPushToAMergeRequestTwiceAndOnceWhatWasBefore(t *testing.T
 			t.Errorf("last commit %v", u["last_commit"])
 		}
 	}
-	if len(uuids) != 1 { // with the push hook's: no key to tell deliveries apart by
+	if len(uuids) != 1 { // the deliveries share an event UUID, so it cannot tell them apart
 		t.Errorf("event ids %v", uuids)
 	}
 }
@@ -161,7 +161,7 @@ func TestGitLabStopsCallingAReceiverThatFails(t *testing.T) {
 		p.Touch("labeled", l.alice)
 		return len(l.hooks(t, since))
 	}
-	l.hooks(t, 0) // those of the beginning were taken
+	l.hooks(t, 0) // wait for the webhooks of the setup
 	l.answer.Store(http.StatusInternalServerError)
 	for i := range 4 {
 		if touch() != 1 {

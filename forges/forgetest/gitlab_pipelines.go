@@ -30,9 +30,9 @@ type job struct {
 	by                       *User
 	external, retried        bool
 	created, started, ended  time.Time
-	mirror                   *status   // of an external one
-	run                      *checkRun // of CI's own
-	child                    *pipeline // of a trigger job
+	mirror                   *status   // set for an external status
+	run                      *checkRun // set for a CI job
+	child                    *pipeline // set for a trigger job
 }
 
 // StartPipeline makes a pipeline of CI for a commit, with no job yet. Ref is a
@@ -116,7 +116,7 @@ func (p *pipeline) status() string {
 		switch {
 		case j.retried:
 		case j.state == "pending" || j.state == "running" || j.state == "created":
-			return "running" // and so it stays until they all ended
+			return "running" // a pipeline runs until all of its jobs have ended
 		case j.state == "failed":
 			status = "failed"
 		case status == "failed":
@@ -279,8 +279,8 @@ func (d gitlab) reflect(r *Repo, j *job) *APIError {
 	return nil
 }
 
-// report sets a job of CI's own, in the newest pipeline of the commit that is
-// CI's. A job of that name that has not ended is moved on.
+// report sets the state of a CI job, in the commit's newest pipeline that CI started. It updates an unfinished job of
+// that name.
 func (d gitlab) report(r *Repo, sha, name, state, conclusion string) (CheckRun, *APIError) {
 	if !r.hasCommit(d.life, sha) {
 		return CheckRun{}, notFoundAs("Commit")
@@ -337,8 +337,7 @@ func (d gitlab) jobsOf(r *Repo, sha string) []*job {
 	return all
 }
 
-// PipelineOf is the pipeline that the newest status or job of a name stands in;
-// 0 for none.
+// PipelineOf is the pipeline that the newest status or job of a name is in; 0 for none.
 func (r *Repo) PipelineOf(sha, name string) int64 {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()

@@ -53,6 +53,6 @@ func (c *Conn) CommitAuthors(ctx context.Context, repo engine.Repo, sha string) 
 	for _, who := range append(commit.Authors.Nodes, commit.Committer) {
 		authors.Add(who.Email, who.User.Login)
 	}
-	people.AddCoAuthors(&authors, commit.Message) // those that GitHub left out stay unresolved
+	people.AddCoAuthors(&authors, commit.Message) // co-authors that GitHub omitted stay unresolved
 	return authors, nil
 }

@@ -98,7 +98,7 @@ func (c *Conn) ChangesOfCommit(ctx context.Context, repo engine.Repo, sha string
 }
 
 func (c *Conn) changes(pulls []*pullRequest) ([]engine.Change, error) {
-	seen := map[int64]bool{} // a list that moves while it is read repeats items
+	seen := map[int64]bool{} // a list that changes between pages can repeat items
 	var changes []engine.Change
 	for _, p := range pulls {
 		if err := checkMerged(p); err != nil {
@@ -114,8 +114,8 @@ func (c *Conn) changes(pulls []*pullRequest) ([]engine.Change, error) {
 	return changes, nil
 }
 
-// change maps a pull request, from a list or alone: a list item has no merged
-// flag, so merged_at decides. merge_commit_sha is the test merge until then.
+// change converts a pull request. List items have no merged flag, so merged_at decides. Before the merge,
+// merge_commit_sha is only GitHub's test merge.
 func (c *Conn) change(p *pullRequest) engine.Change {
 	base, head := p.GetBase(), p.GetHead()
 	change := engine.Change{

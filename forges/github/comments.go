@@ -37,7 +37,7 @@ type rawComment struct {
 	} `json:"performed_via_github_app"`
 }
 
-// place is where comments of a kind are kept.
+// place returns the API path of a kind of comment, and the permission needed to read it.
 func place(kind engine.CommentKind) (path, needs string, err error) {
 	switch kind {
 	case engine.IssueComment:
@@ -46,7 +46,7 @@ func place(kind engine.CommentKind) (path, needs string, err error) {
 		return "/pulls/comments/%d", pullsRead, nil
 	case engine.CommitComment:
 		return "/comments/%d", "metadata:read", nil
-	case engine.Review: // has an address of another shape
+	case engine.Review: // a review's path includes its pull request
 	}
 	return "", "", fmt.Errorf("github: %q is not a kind of comment", kind)
 }
@@ -95,9 +95,8 @@ func (c *Conn) rawComment(ctx context.Context, repo engine.Repo, ref engine.Comm
 	return raw, c.get(ctx, what, needs, path, &raw)
 }
 
-// RecentComments lists what people wrote on a pull request: comments, inline
-// comments and review bodies, oldest first. Commit comments stand on commits
-// and are not among them.
+// RecentComments lists what people wrote on a pull request: comments, inline comments and review bodies, oldest first.
+// It does not include comments on commits.
 func (c *Conn) RecentComments(ctx context.Context, repo engine.Repo, number int) ([]forges.Comment, error) {
 	return c.onPull(ctx, repo, number, c.comments)
 }
@@ -212,8 +211,8 @@ func mapComments(kind engine.CommentKind, raw []rawComment, edited map[string]bo
 		if kind == engine.CommitComment {
 			comment.Ref.Commit = r.CommitID
 		}
-		// The update time of an inline comment moves when its review is
-		// submitted, and a review has none: for those GraphQL alone tells.
+		// The update time of an inline comment moves when its review is submitted, and a review has none: for those
+		// only GraphQL shows an edit.
 		if kind == engine.IssueComment || kind == engine.CommitComment {
 			comment.Edited = comment.Edited || !r.UpdatedAt.Equal(r.CreatedAt)
 		}
@@ -258,8 +257,8 @@ func (c *Conn) React(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 	return written(what, made.GetID())
 }
 
-// Reply answers where the comment stands: in the thread of an inline comment,
-// on the commit of a commit comment, else on the pull request.
+// Reply answers a comment: in the thread of an inline comment, on the commit of a commit comment, else on the pull
+// request.
 func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRef, body string) (forges.Note, error) {
 	switch ref.Kind {
 	case engine.IssueComment, engine.Review:

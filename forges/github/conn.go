@@ -16,19 +16,18 @@ import (
 	"github.com/chant-bot/chant/forges/transport"
 )
 
-// Conn is one credential's connection. It has a client of its own, for
-// go-github too keeps rate limits in the client.
+// Conn is one credential's connection. It has its own go-github client, because that client tracks rate limits.
 type Conn struct {
 	all    *Connections
-	id     int64 // installation; 0 with a token or as the app
+	id     int64 // installation ID; 0 with a token or when acting as the app itself
 	client *gogithub.Client
 	source tokenSource
 	pace   *pacer
-	meter  *transport.Meter // nil as the app
+	meter  *transport.Meter // nil when acting as the app itself
 
 	mu     sync.Mutex
 	self   engine.Actor
-	access *gogithub.InstallationPermissions // of git tokens
+	access *gogithub.InstallationPermissions // the permissions to request for git tokens
 	checks checksGrant
 	git    map[int64]tokenSource
 

@@ -64,9 +64,9 @@ type Connections struct {
 	api    *url.URL
 	key    *rsa.PrivateKey
 	base   http.RoundTripper
-	signed http.RoundTripper // below what the app's key signs; one limit for all of it
+	signed http.RoundTripper // transport for requests signed with the app's key, which share one rate limit
 	cache  *transport.Cache
-	app    *Conn // speaks as the app itself; nil with a token
+	app    *Conn // authenticates as the app itself; nil with a token
 
 	mu       sync.Mutex
 	byID     map[int64]*Conn   // by installation; 0 is the token's

@@ -12,9 +12,9 @@ import (
 	"github.com/chant-bot/chant/forges/internal/denied"
 )
 
-// typed maps go-github's errors to those of forges. Rate limits come typed
-// from the transport already; the SDK's own is mapped too, for it refuses
-// locally once an answer said that nothing remains.
+// typed maps go-github's errors to those of package forges. The transport has already converted rate limits.
+// go-github's own rate limit error is mapped too, because it refuses requests locally once a response has reported none
+// left.
 func typed(r request, err error) error {
 	var limited *forges.RateLimited
 	var primary *gogithub.RateLimitError

@@ -49,7 +49,7 @@ func (c *Conn) missingPermissions(ctx context.Context, repo engine.Repo) (missin
 	}
 	for _, p := range AppPermissions() {
 		level := g.Permissions[p.Name]
-		if p.Name == "checks" && p.Optional && level == "" { // reported at the required level
+		if p.Name == "checks" && p.Optional && level == "" { // already reported as a missing required permission
 			continue
 		}
 		if level != p.Level && level != "write" && (p.Name != "members" || g.TargetType != "User") {

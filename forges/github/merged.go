@@ -25,7 +25,7 @@ func (c *Conn) withJustMerged(ctx context.Context, repo engine.Repo, sha string,
 	}
 	for _, p := range pulls {
 		if mergedAs(p) {
-			linked = slices.Insert(linked, 0, p) // before any stale copy
+			linked = slices.Insert(linked, 0, p) // put it before any stale copy in the list
 		}
 	}
 	return linked, nil

@@ -68,7 +68,7 @@ func (c *Conn) EditNote(ctx context.Context, repo engine.Repo, number int, id in
 
 func bodyOf(text string) *gogithub.IssueComment { return &gogithub.IssueComment{Body: &text} }
 
-// write sends a comment of any kind and makes sure it was taken.
+// write sends a comment of any kind, and checks that GitHub stored it.
 func (c *Conn) write(ctx context.Context, r request) (forges.Note, error) {
 	var made rawComment
 	if _, err := c.do(ctx, r, &made); err != nil {

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// writeGap is the pause GitHub asks for between writes; they are to be made
-// one after the other. An Enterprise server has no such limits unless its
-// owner sets them, and then says so by a rate limit.
+// writeGap is the pause that GitHub asks for between writes, which must not be concurrent. An Enterprise server has no
+// such limit by default, and reports a configured one as a rate limit.
 const writeGap = time.Second
 
 // gapFor is the pause between writes on a host of the API.
@@ -21,12 +20,11 @@ func gapFor(host string) time.Duration {
 	return 0
 }
 
-// pacer lets one write at a time through, a gap after the one before. It
-// stands before the client, so that waiting does not use up a request's
-// timeout.
+// pacer lets one write through at a time, with a gap between writes. It runs before the HTTP client, so that waiting
+// does not use up a request's timeout.
 type pacer struct {
 	gap  time.Duration
-	turn chan time.Time // holds when the last write ended; taken by who writes
+	turn chan time.Time // holds the end time of the last write; a writer receives it as its turn
 }
 
 func newPacer(gap time.Duration) *pacer {

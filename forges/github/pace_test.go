@@ -28,7 +28,7 @@ func TestWritesAreMadeOneAfterTheOtherASecondApart(t *testing.T) {
 					t.Error("two writes at once")
 				}
 				at <- time.Since(start)
-				time.Sleep(100 * time.Millisecond) // the request, on the bubble's clock
+				time.Sleep(100 * time.Millisecond) // the request's duration, on synctest's clock
 				writing--
 				end()
 			})

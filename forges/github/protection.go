@@ -90,7 +90,7 @@ func (c *Conn) hasClassicRule(ctx context.Context, repo engine.Repo, ref string,
 		return false, err
 	}
 	var found struct {
-		Protected bool `json:"protected"` // also by a ruleset
+		Protected bool `json:"protected"` // also true if only a ruleset protects it
 		Classic   struct {
 			Enabled bool `json:"enabled"`
 		} `json:"protection"`

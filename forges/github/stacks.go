@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// pullRequest is go-github's pull request with the field stack, which that lacks. Stack is zero for a pull request that
-// is in no stack.
+// pullRequest adds the field stack to go-github's pull request. Stack is zero for a pull request that is in no stack.
 type pullRequest struct {
 	gogithub.PullRequest
 

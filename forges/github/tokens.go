@@ -33,7 +33,7 @@ func (t staticToken) drop()                                 {}
 // appToken makes installation tokens and renews them a minute before they end.
 type appToken struct {
 	fresh   func() *ghinstallation.Transport
-	gone    func() // called when the installation is no more
+	gone    func() // called when the installation no longer exists
 	unknown func(ctx context.Context, token string) bool
 
 	mu      sync.Mutex
@@ -108,8 +108,8 @@ func tokenError(err error) error {
 	return fmt.Errorf("%s: %w", what, err)
 }
 
-// dropOn401 lets the next request fetch a new token when GitHub refused the
-// one at hand before its time. The refused request is not sent again.
+// dropOn401 discards a token that GitHub refuses before its expiry, so that the next request fetches a new one. The
+// refused request is not repeated.
 func dropOn401(next http.RoundTripper, source tokenSource) http.RoundTripper {
 	return roundTripper(func(req *http.Request) (*http.Response, error) {
 		resp, err := next.RoundTrip(req)
@@ -124,7 +124,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(req *http.Request) (*http.Response, error) { return f(req) }
 
-// connectApp speaks as the app itself, by its key.
+// connectApp returns a connection that authenticates as the app itself, with its key.
 func (all *Connections) connectApp() *Conn {
 	signed := ghinstallation.NewAppsTransportFromPrivateKey(all.signed, all.config.AppID, all.key)
 	return all.newConn(0, signed, staticToken(""))

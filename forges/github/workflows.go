@@ -68,8 +68,8 @@ func (c *Conn) withWorkflows(ctx context.Context, repo engine.Repo, sha string, 
 	return runs, nil
 }
 
-// ranElsewhere reports whether a job without a verdict has a later run or a pass for another branch,
-// as when it is skipped in the merge queue or on a new branch, and runs on the default one.
+// ranElsewhere reports whether a job that neither passed nor failed also ran for another branch, later or with success.
+// For example, a job may be skipped in the merge queue and run on the default branch.
 func ranElsewhere(r *gogithub.CheckRun, listed []*gogithub.CheckRun, suites map[int64]suite) bool {
 	ref := func(r *gogithub.CheckRun) string { return suites[r.GetCheckSuite().GetID()].ref }
 	return noVerdict(r) && slices.ContainsFunc(listed, func(other *gogithub.CheckRun) bool {

@@ -22,7 +22,7 @@ type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// answering puts another answer in place of what paths with an end get.
+// answering replaces the response to requests whose path ends with end.
 func answering(end string, status int, body string, header ...string) func(*gitlab.Config) {
 	return func(c *gitlab.Config) {
 		next := c.Transport

@@ -62,8 +62,8 @@ func (c *Conn) awarded(ctx context.Context, what string, pid, iid, id int64, nam
 	}), err
 }
 
-// Reply answers where the comment stands: in its thread when it is part of one,
-// as an inline one and one on a commit always are, else on the merge request.
+// Reply answers a comment in its thread, or on the merge request if it has none. Inline and commit comments always have
+// a thread.
 func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRef, body string) (forges.Note, error) {
 	switch ref.Kind {
 	case engine.CommitComment:
@@ -74,7 +74,7 @@ func (c *Conn) Reply(ctx context.Context, repo engine.Repo, ref engine.CommentRe
 	}
 	asked, _, err := c.noteOf(ctx, repo, ref)
 	switch {
-	case errors.Is(err, forges.ErrNotFound): // deleted meanwhile; its author still waits
+	case errors.Is(err, forges.ErrNotFound): // the comment was deleted, but its author still expects a reply
 	case err != nil:
 		return forges.Note{}, err
 	case asked.Type == gogitlab.DiffNote || asked.Type == gogitlab.DiscussionNote:

@@ -12,12 +12,11 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-// Reviews are the approvals that stand now, one a person: approved_by alone says
-// who approved. approvals_left and approved also speak for a merge request that
-// nobody looked at, when none is required. GitLab does not say which commit was
-// approved; an approval it took back is not in the list.
+// Reviews returns the current approvals, one for each person. It uses only approved_by, because approved and
+// approvals_left also say "approved" if no approval is required. GitLab does not say which commit was approved, and
+// omits an approval that it has reset.
 //
-// ErrNotSupported where the instance has no approvals.
+// It returns ErrNotSupported if the instance has no approvals.
 func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]forges.ReviewVerdict, error) {
 	pid, iid, err := c.mergeRequest(ctx, repo, number)
 	if err != nil {
@@ -27,7 +26,7 @@ func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]for
 	got, err := answered[*gogitlab.MergeRequestApprovals](what, needsRead)(
 		c.client.MergeRequestApprovals.GetConfiguration(pid, iid, with(ctx)))
 	if errors.Is(err, forges.ErrNotFound) {
-		// The merge request is hidden from us, or it has no such thing.
+		// The 404 means either that the merge request is hidden, or that the instance has no approvals.
 		if _, hidden := c.read(ctx, repo, number); hidden != nil {
 			return nil, err
 		}
@@ -36,7 +35,7 @@ func (c *Conn) Reviews(ctx context.Context, repo engine.Repo, number int) ([]for
 	if err != nil {
 		return nil, err
 	}
-	if got.ApprovedBy == nil { // an empty list is not nil
+	if got.ApprovedBy == nil { // the field is missing; no approvers would be an empty list
 		return nil, noApprovals(what)
 	}
 	var reviews []forges.ReviewVerdict

@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/forges/gitlab"
 )
 
-// approved_by alone says who approved: approvals_left 0 and approved true stand
-// for a merge request that nobody looked at (cases, atlantis 2605).
+// Only approved_by shows who approved. GitLab also reports approvals_left 0 and approved true for a merge request that
+// nobody has reviewed.
 func TestOnlyWhoStandsInApprovedByApproved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -113,8 +113,8 @@ func TestAuthorsAreAccountsAndWhoHasNoneIsNamed(t *testing.T) {
 	}
 }
 
-// GitLab joins no committer with an account: one who never was an author here is
-// unresolved even when an account has the address as a private one, and that refuses.
+// GitLab does not map committers to accounts. One who is not also an author stays unresolved, even if an account has
+// that address as a private one.
 func TestACommitterWhoIsNoAuthorIsUnresolved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -149,7 +149,7 @@ func TestAuthorsOfALongMergeRequestAreAllRead(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	must(w.repo.Commit("other", map[string]string{"x": "x\n"}, w.alice))(t) // the fake looks at its references anew
+	must(w.repo.Commit("other", map[string]string{"x": "x\n"}, w.alice))(t) // makes the fake read its refs again
 	must(w.repo.Commit("topic", map[string]string{"x": "x\n"}, w.alice))(t)
 	p := must(w.repo.OpenPullRequest(w.alice, "topic", "main", "x"))(t)
 	got := must(w.forge.Authors(t.Context(), w.key, p.Number))(t)

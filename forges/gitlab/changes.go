@@ -85,7 +85,7 @@ func (c *Conn) mergeRequestsOf(ctx context.Context, pid int64, sha string) ([]*g
 }
 
 func (c *Conn) changes(repo engine.Repo, found []*gogitlab.BasicMergeRequest) []engine.Change {
-	seen := map[int64]bool{} // a list that moves while it is read repeats items
+	seen := map[int64]bool{} // a list that changes between pages can repeat items
 	var changes []engine.Change
 	for _, mr := range found {
 		if !seen[mr.ID] {
@@ -116,7 +116,7 @@ func (c *Conn) change(repo engine.Repo, mr *gogitlab.BasicMergeRequest) engine.C
 		change.MergedAt = *cmp.Or(mr.MergedAt, &time.Time{})
 	case "closed":
 		change.State = engine.Closed
-	} // "locked" is an open one that is being merged
+	} // "locked" stays open: it is being merged
 	return change
 }
 
@@ -126,8 +126,8 @@ func landed(mr *gogitlab.BasicMergeRequest) string {
 	return cmp.Or(mr.MergeCommitSHA, mr.SquashCommitSHA, mr.SHA)
 }
 
-// target is the repository a merge request is for, under its present names,
-// which stand in the full reference ("group/name!1").
+// target returns the repository that a merge request is for. It takes the current name from the full reference, such as
+// "group/name!1".
 func (c *Conn) target(repo engine.Repo, mr *gogitlab.BasicMergeRequest) engine.Repo {
 	repo.ID = cmp.Or(mr.TargetProjectID, mr.ProjectID, repo.ID)
 	if mr.References == nil {

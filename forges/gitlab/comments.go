@@ -29,7 +29,7 @@ func (c *Conn) Comment(ctx context.Context, repo engine.Repo, ref engine.Comment
 	return all[0], nil
 }
 
-// noteOf finds a note and the address of the page it stands on.
+// noteOf finds a note and the address of its page.
 func (c *Conn) noteOf(ctx context.Context, repo engine.Repo, ref engine.CommentRef) (*gogitlab.Note, string, error) {
 	what := fmt.Sprintf("reading %s %d", ref.Kind, ref.ID)
 	if ref.Kind == engine.CommitComment {

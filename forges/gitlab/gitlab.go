@@ -25,8 +25,7 @@ import (
 )
 
 const (
-	// maxBody bounds one answer; a note has a million characters at most, a page
-	// a hundred notes, and hardly one of them is long.
+	// maxBody limits one response. A page has a hundred notes of up to a million characters each, but few are long.
 	maxBody = 32 << 20
 	// cacheSize bounds what is kept for conditional reads.
 	cacheSize      = 32 << 20
@@ -59,8 +58,8 @@ type Conn struct {
 
 	mu   sync.Mutex
 	self engine.Actor
-	bots map[int64]bool  // accounts asked about; what an account is never changes
-	seen map[string]seen // accounts by their names, as an answer gave them
+	bots map[int64]bool  // whether an account is a bot, which never changes
+	seen map[string]seen // accounts by login, from earlier responses
 }
 
 // Callers ask for the optional interfaces at run time, so only this list notices a missing method.
@@ -105,7 +104,7 @@ func New(c Config) (*Conn, error) {
 		gogitlab.WithHTTPClient(&http.Client{
 			Transport: stack(c, root), CheckRedirect: transport.CheckRedirect, Timeout: c.Timeout,
 		}),
-		gogitlab.WithoutRetries(), // it would send a refused write six times
+		gogitlab.WithoutRetries(), // the client would otherwise send a refused write six times
 		gogitlab.WithCustomLimiter(unlimited{}),
 		gogitlab.WithUserAgent("chant"))
 	if err != nil {

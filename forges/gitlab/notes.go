@@ -66,7 +66,7 @@ func (c *Conn) own(ctx context.Context, notes []*gogitlab.Note, marker, what str
 	return forges.Note{}, fmt.Errorf("%s: %w", what, forges.ErrNotFound)
 }
 
-// noteURL is where a note stands on its page: GitLab's API gives no address.
+// noteURL returns the link to a note on its page. GitLab's API gives none.
 func noteURL(page string, id int64) string { return fmt.Sprintf("%s#note_%d", page, id) }
 
 // CreateNote writes a note on a merge request.
@@ -85,7 +85,7 @@ func (c *Conn) EditNote(ctx context.Context, repo engine.Repo, number int, id in
 	})
 }
 
-// write sends a note on a merge request and makes sure it was taken.
+// write sends a note on a merge request, and checks that GitLab stored it.
 func (c *Conn) write(ctx context.Context, repo engine.Repo, number int, what string,
 	send func(pid, iid int64) (*gogitlab.Note, *gogitlab.Response, error),
 ) (forges.Note, error) {

@@ -78,7 +78,7 @@ func TestANoteBeyondTheLimitIsRejected(t *testing.T) {
 	must(w.forge.CreateNote(t.Context(), w.key, p.Number, strings.Repeat("x", 1_000_000)))(t)
 }
 
-// GitLab carries out a note of nothing but quick actions and leaves none.
+// GitLab runs a note that has only quick actions, and stores no note.
 func TestANoteThatLeavesNoneIsAnError(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -149,8 +149,7 @@ func TestTheAnswerToADeletedNoteStandsOnTheMergeRequest(t *testing.T) {
 	must(w.forge.Reply(t.Context(), w.key, note(c), "gone"))(t)
 }
 
-// The time of update moves with a reaction, our own among them, so it says
-// nothing of an edit; GraphQL does.
+// Any reaction, including chant's, moves a note's update time, so only GraphQL shows an edit.
 func TestAReactionIsNoEditAndAnEditIsSeenEvenWithinTheSecond(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -204,7 +203,7 @@ func TestWhenItCannotBeToldWhetherANoteWasEditedItIsAnError(t *testing.T) {
 	}
 }
 
-// GitLab's own notes hold words of people: a title, a branch.
+// GitLab's system notes quote text that people wrote, such as a title or a branch name.
 func TestNotesOfGitLabAreNobodysComments(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -237,7 +236,7 @@ func TestANoteIsNotFoundUnderAnotherMergeRequest(t *testing.T) {
 	}
 }
 
-// A bot's account looks like anybody's in a note.
+// A note does not say whether its author is a bot.
 func TestABotsNoteAndADeletedAccountsAreTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -290,7 +289,7 @@ func TestANoteOnACommitTakesNoReaction(t *testing.T) {
 	}
 }
 
-// An internal note is read by fewer people than see what it would do.
+// An internal note has fewer readers than the effect of its command would.
 func TestAnInternalNoteIsNobodysCommand(t *testing.T) {
 	t.Parallel()
 	const internal = `{"id":5,"body":"chant approve","internal":true,"author":{"id":1,"username":"alice"}}`

@@ -16,8 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-// actor of an account; none becomes the zero Actor. GitLab tells in no list
-// whether an account is a bot: isBot does.
+// actor converts an account; nil becomes the zero Actor. GitLab's lists do not mark bots, so use isBot for that.
 func actor(u *gogitlab.BasicUser) engine.Actor {
 	if u == nil {
 		return engine.Actor{}
@@ -123,8 +122,7 @@ type member struct {
 
 const active = "active"
 
-// level is what a membership grants at a time; 0 once it ended. It ends when its
-// last day begins.
+// level returns the access level of a membership at a time. It is 0 from the start of the membership's expiry date.
 func (m member) level(now time.Time) int {
 	switch {
 	case m.State != active, m.MembershipState != "" && m.MembershipState != active:
@@ -207,9 +205,8 @@ func (c *Conn) granted(ctx context.Context, repo engine.Repo, who engine.Actor) 
 	return who, permission(m.level(c.config.Now())), pid, err
 }
 
-// permission of an access level, compared as a number for the sake of roles we
-// do not know. A Maintainer administers the project; Minimal Access (5) shows
-// nothing of it.
+// permission converts an access level. It compares numbers, so that unknown roles work too. A Maintainer counts as an
+// administrator, and Minimal Access (5) as no access.
 func permission(level int) forges.Permission {
 	switch {
 	case level >= int(gogitlab.MaintainerPermissions):

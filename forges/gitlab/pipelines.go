@@ -25,7 +25,7 @@ func (c *Conn) pipelines(ctx context.Context, repo engine.Repo, sha string) (chi
 	all, err := list("listing the pipelines of "+sha, needsRead, func(o gogitlab.ListOptions) ([]*gogitlab.PipelineInfo, *gogitlab.Response, error) {
 		return c.client.Pipelines.ListProjectPipelines(pid, &gogitlab.ListProjectPipelinesOptions{ListOptions: o, SHA: &sha}, with(ctx))
 	})
-	var disabled *forges.Forbidden // a project that uses only external CI
+	var disabled *forges.Forbidden // pipelines are disabled if a project uses only external CI
 	if err != nil && !errors.As(err, &disabled) {
 		return nil, nil, err
 	}

@@ -69,7 +69,7 @@ func (c *Conn) headPipeline(ctx context.Context, repo engine.Repo, pid int64, sh
 	}
 	head := mr.HeadPipeline
 	if head.SHA != sha && head.Ref != ownRef(mr.IID, "merge") && head.Ref != ownRef(mr.IID, "train") {
-		return pipeline{}, nil // of an earlier head
+		return pipeline{}, nil // the pipeline is that of an earlier head
 	}
 	return pipeline{head.ID, head.SHA, head.Ref}, nil
 }

@@ -53,8 +53,8 @@ func (c *Conn) named(id int64, fullPath string) engine.Repo {
 	return engine.Repo{Instance: c.Instance(), ID: id, Owner: path.Dir(fullPath), Name: path.Base(fullPath)}
 }
 
-// Installed lists the projects the token's account is a member of, by itself or
-// through a group, as a Developer at least: with less no status can be written.
+// Installed lists the projects in which the token's account is at least a Developer, directly or through a group. A
+// lower role cannot write a status.
 func (c *Conn) Installed(ctx context.Context) ([]engine.Repo, error) {
 	projects, err := list("listing projects", needsRead, func(o gogitlab.ListOptions) ([]*gogitlab.Project, *gogitlab.Response, error) {
 		return c.client.Projects.ListProjects(&gogitlab.ListProjectsOptions{

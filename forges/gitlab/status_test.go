@@ -44,7 +44,7 @@ func TestAStatusIsWrittenAndReadBack(t *testing.T) {
 	}
 }
 
-// GitLab refuses the state that stands and takes no new text for it.
+// GitLab refuses to set a status to its current state, even with a new text.
 func TestAPendingStatusGetsANewTextEachTime(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -82,9 +82,8 @@ func TestTheSameStatusTwiceIsOneWrite(t *testing.T) {
 	}
 }
 
-// Both read that nothing stands, and GitLab refuses the second write whatever it
-// says. It is done where the first said the same, and else tried again, from what
-// stands now.
+// Two replicas both find no status, and GitLab refuses the second write. That counts as done if the first wrote the
+// same status, and is otherwise retried.
 func TestAStatusThatAnotherReplicaWroteMeanwhileIsDoneOnlyIfItSaidTheSame(t *testing.T) {
 	t.Parallel()
 	for name, texts := range map[string][2]string{"the same": {"x", "x"}, "another": {"x", "y"}} {
@@ -185,8 +184,7 @@ func TestStatusesFollowTheHeadPipelineAndEndInTheFormerOne(t *testing.T) {
 	}
 }
 
-// A fork's branch may have the name of a branch here, and nothing of the fork may
-// touch that one's pipelines.
+// A fork's branch may have the same name as a branch of the project, whose pipelines its statuses must not touch.
 func TestAStatusOfAForksHeadStaysOffBranches(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -331,8 +329,7 @@ func TestAStatusOfAHeadGoesToThePipelineOfTheMergedResult(t *testing.T) {
 	}
 }
 
-// A job that runs in our account's name is no status of ours: a tag that we push
-// starts such.
+// A CI job can run under chant's account, as after chant pushes a tag. It must not be taken for a status of chant's.
 func TestAJobInOurNameDoesNotSayWhereStatusesGo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

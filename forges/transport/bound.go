@@ -19,7 +19,7 @@ func Bound(next http.RoundTripper, most int64) http.RoundTripper {
 			return nil, err
 		}
 		if resp.ContentLength > most {
-			_ = resp.Body.Close() // nothing of it is wanted
+			_ = resp.Body.Close() // the body is not needed
 			return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, resp.ContentLength, most)
 		}
 		resp.Body = &boundedBody{body: resp.Body, left: most}

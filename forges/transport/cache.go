@@ -13,10 +13,9 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// Cache keeps answers for conditional reads: a 304 costs nothing of the
-// primary rate limit. It is keyed by URL and by a scope the caller names, the
-// installation: GitHub varies ETags by Authorization, and tokens change every
-// hour, but what an installation may see is its own. Safe for concurrent use.
+// Cache stores responses for conditional requests, because a 304 does not count against the primary rate limit. Its key
+// is the URL and a scope that the caller names, such as the installation. The token would not do as the scope, because
+// it changes every hour. It is safe for concurrent use.
 type Cache struct {
 	most int64 // bytes of bodies
 
@@ -90,7 +89,7 @@ func (c *Cache) get(key string) *stored {
 // keep stores an answer whose body is read to its end.
 func (c *Cache) keep(key string, resp *http.Response) (*http.Response, error) {
 	body, err := io.ReadAll(resp.Body)
-	_ = resp.Body.Close() // read to its end
+	_ = resp.Body.Close() // already read to its end
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", resp.Request.URL.Path, err)
 	}

@@ -120,7 +120,7 @@ func (l *limiter) judge(resp *http.Response) (*forges.RateLimited, error) {
 	return &answer, nil
 }
 
-// until decides when to come back. The caller holds mu.
+// until returns the time at which requests may resume. The caller holds mu.
 func (l *limiter) until(wait string, spent bool, reset string) time.Time {
 	now := l.now()
 	if after, ok := retryAfter(wait, now); ok {

@@ -17,9 +17,10 @@ const Suspect = 2
 // Crashes is what a job's metadata says about the processes that died while it ran.
 type Crashes struct {
 	Count int `json:"crashes"`
-	// OnTrial says that a job that is suspected of crashes is doing its work, and not only waiting for its turn.
+	// OnTrial reports that a job suspected of crashes is doing its work, and not just waiting for its turn.
 	OnTrial bool `json:"onTrial"`
-	// AsideAt is the Count at which the job was last set aside, and Until is when it may run again, in Unix seconds.
+	// AsideAt is the Count at which the job was last postponed for crashing. Until is when it may run again, in Unix
+	// seconds.
 	AsideAt int   `json:"asideAt"`
 	Until   int64 `json:"asideUntil"`
 }
@@ -62,5 +63,5 @@ func (r *Replica) SaveCrashes(ctx context.Context, job int64, c Crashes) error {
 	return nil
 }
 
-// Left returns how much longer a job is set aside. It is not positive if the job may run.
+// Left returns how much longer a job is postponed. It is not positive if the job may run.
 func (c Crashes) Left(now time.Time) time.Duration { return time.Unix(c.Until, 0).Sub(now) }

@@ -25,12 +25,10 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// BenchmarkIntake measures taking in signed 15 KB bodies over HTTP beside its
-// floor, a server that only checks the signature, and beside one that commits
-// each body by itself. All three are measured in turn, round by round, so that
-// a busy machine is equally busy for each. Metrics, at 64 clients: req/s of the
-// inbox, its rate in floors and in row-per-request servers, its p99 in theirs;
-// at one client: its p50 in theirs. Jobs are queued and worked meanwhile.
+// BenchmarkIntake measures receiving signed 15 KB bodies over HTTP. It has two baselines: a server that only checks the
+// signature (the floor), and one that commits each body by itself. The three alternate, so that other load affects all
+// alike. With 64 clients it reports the inbox's req/s, its rate relative to each baseline, and its p99 relative to the
+// second; with one client, its p50 relative to the second. Jobs are queued and run meanwhile.
 func BenchmarkIntake(b *testing.B) {
 	accept, drained := intake(b)
 	row := rowPerRequest(b)
@@ -49,7 +47,7 @@ func BenchmarkIntake(b *testing.B) {
 			rates[i] += rate
 			if i > 0 {
 				p99s[i-1] += percentile(took, 99)
-				drained() // what the rush left behind is not the one client's
+				drained() // finish the backlog before measuring a single client
 				_, took = load(b, f, 1, 300)
 				p50s[i-1] += percentile(took, 50)
 			}

@@ -32,7 +32,7 @@ func (r *Replica) TryLock(ctx context.Context, key ...string) (unlock func(), ok
 		rows, err = done.RowsAffected()
 	}
 	if err != nil {
-		r.owe(name) // the statement may have taken it despite the error
+		r.owe(name) // the statement may have taken the lock despite the error
 		return nil, false, fmt.Errorf("taking the lock %q: %w", name, err)
 	}
 	if rows == 0 {
@@ -54,7 +54,7 @@ func (r *Replica) alive(ctx context.Context) error {
 	return nil
 }
 
-// unlock releases a lock. It waits only briefly for the database. If that fails, the method pay retries later.
+// unlock releases a lock. It waits only briefly for the database. If that fails, Replica.pay retries later.
 func (r *Replica) unlock(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, beatTime)
 	defer cancel()
@@ -75,7 +75,7 @@ func (r *Replica) pay(ctx context.Context) {
 	var names []string
 	for name := range r.owed {
 		if !r.held[name] {
-			r.held[name] = true // so that nobody here takes it meanwhile
+			r.held[name] = true // so that no job of this process takes the lock meanwhile
 			names = append(names, name)
 		}
 	}

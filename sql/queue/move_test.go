@@ -22,7 +22,7 @@ import (
 
 func unique() *river.InsertOpts { return &river.InsertOpts{UniqueOpts: river.UniqueOpts{ByArgs: true}} }
 
-// installed fills every table of ours.
+// installed fills every one of chant's tables.
 func installed(t *testing.T, d *store.DB) {
 	t.Helper()
 	ctx, at := t.Context(), time.Unix(1_800_000_000, 0)
@@ -102,7 +102,7 @@ func TestAMoveTakesEveryRowAlongAndGoesOnNumbering(t *testing.T) {
 		"deliveries": func(d *store.DB) (any, error) {
 			list, err := store.NewDeliveries(d).Pending(t.Context(), 9)
 			for i := range list {
-				list[i].Outcome = "" // a text that PostgreSQL does not take as it is
+				list[i].Outcome = "" // PostgreSQL cannot store this text unchanged
 			}
 			return list, err
 		},

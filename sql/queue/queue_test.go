@@ -124,7 +124,7 @@ func TestAJobThatNoTransactionOfOursCommittedIsFoundAllTheSame(t *testing.T) {
 			return nil
 		})
 		start(t, c)
-		// As the queue itself moves jobs that were put off.
+		// First, insert a job through the queue's own client.
 		if _, err := c.Insert(t.Context(), args{"by the queue"}, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -165,7 +165,7 @@ func TestWakingTwiceQueuesOneJobUnlessItHasStarted(t *testing.T) {
 		}
 		start(t, c)
 		await(t, started)
-		ring() // what it stored may be too late for the job that runs
+		ring() // the running job may miss this delivery, so another is queued
 		if n := jobs(t, d); n != 2 {
 			t.Errorf("%d jobs, want one running and one waiting", n)
 		}
@@ -194,8 +194,8 @@ func TestResumeGivesUpAJobThatHasNoAttemptLeft(t *testing.T) {
 	}
 }
 
-// The child of TestAKilledProcess…: it takes the job, accepts deliveries and
-// says so, until it is killed.
+// childPath is set for the child process of TestAKilledProcess…, which takes the job and acknowledges deliveries until
+// it is killed.
 const childPath = "CHANT_TEST_QUEUE_CHILD"
 
 func TestMain(m *testing.M) {

@@ -48,7 +48,7 @@ type Replica struct {
 
 	mu     sync.Mutex
 	held   map[string]bool // locks, by name
-	owed   map[string]bool // released here, but perhaps still held in the database
+	owed   map[string]bool // locks released here, but perhaps still held in the database
 	jobs   map[int64]time.Time
 	silent chan struct{} // closed when other replicas may consider this one dead
 

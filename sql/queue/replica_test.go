@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// joined is a replica that says it lives, and again only when the test says so.
+// joined returns a replica that has sent one heartbeat, and sends more only when the test says so.
 func joined(t *testing.T, d *store.DB, lasting ...string) *queue.Replica {
 	t.Helper()
 	r, err := queue.NewReplica(d, slog.New(slog.DiscardHandler), lasting...)
@@ -135,7 +135,7 @@ func TestWhatADeadReplicaHeldIsFreeAndWhatALivingOneHoldsIsNot(t *testing.T) {
 	}
 }
 
-// Its beat may be late; what it would take could be another's already.
+// A replica whose heartbeat is late must not take a lock, which may already belong to another.
 func TestAReplicaThatOthersTakeForDeadGetsNoLock(t *testing.T) {
 	t.Parallel()
 	d := sqltest.OpenAt(t, sqltest.Postgres(t))
@@ -171,8 +171,8 @@ func TestALockThatCouldNotBeGivenBackIsFreeAtTheNextBeat(t *testing.T) {
 	}
 }
 
-// Jobs run where they were taken; those of a replica that is gone run again, and
-// so do those of this one whose end could not be stored.
+// A live replica keeps its jobs. Those of a dead one run again, as do this replica's own jobs whose end could not be
+// stored.
 func TestJobsOfAReplicaThatIsGoneAreTakenOver(t *testing.T) {
 	t.Parallel()
 	d := sqltest.OpenAt(t, sqltest.Postgres(t))
@@ -185,7 +185,7 @@ func TestJobsOfAReplicaThatIsGoneAreTakenOver(t *testing.T) {
 	execute(t, d, runs, 1, dead.ID(), 1, 1)
 	execute(t, d, runs, 2, dead.ID(), 1, 25)     // has no attempt left
 	execute(t, d, runs, 3, living.ID(), 3600, 1) // takes long
-	execute(t, d, runs, 4, mine.ID(), 3600, 1)   // ended, and nobody could be told
+	execute(t, d, runs, 4, mine.ID(), 3600, 1)   // ended, but its end was not stored
 	execute(t, d, runs, 5, mine.ID(), 1, 1)      // may be starting
 	execute(t, d, forget, dead.ID())
 	beat(t, mine)
@@ -231,7 +231,7 @@ func TestASilentReplicaEndsItsJobsUnlessTheyLast(t *testing.T) {
 			insert(t, d, c, "long", nil)
 			start(t, c)
 			await(t, begun)
-			r.BeatAfter(t.Context(), time.Now().Add(-time.Minute)) // it was not let run
+			r.BeatAfter(t.Context(), time.Now().Add(-time.Minute)) // as if the process had been suspended
 			if lasting != nil {
 				close(release)
 			}
@@ -242,8 +242,7 @@ func TestASilentReplicaEndsItsJobsUnlessTheyLast(t *testing.T) {
 	}
 }
 
-// A job that waits must not be taken before the delivery that relies on it is
-// there to be seen.
+// A waiting job must not start before the delivery that relies on it is committed.
 func TestTheJobThatADeliveryReliesOnIsNotTakenBeforeItIsStored(t *testing.T) {
 	t.Parallel()
 	d := sqltest.OpenAt(t, sqltest.Postgres(t))
@@ -262,7 +261,7 @@ func TestTheJobThatADeliveryReliesOnIsNotTakenBeforeItIsStored(t *testing.T) {
 		}
 		return tx
 	}
-	// As the queue takes one.
+	// Take a job as the queue does.
 	take := func(tx *sql.Tx) (taken bool) {
 		t.Helper()
 		var id int64
@@ -291,7 +290,7 @@ func TestTheJobThatADeliveryReliesOnIsNotTakenBeforeItIsStored(t *testing.T) {
 		t.Error("the job was not to be had")
 	}
 	late := begin()
-	ring(late) // the one that waits is being taken
+	ring(late) // the waiting job is just being taken
 	commit(late)
 	commit(takes)
 	if n := jobs(t, d); n != 2 {

@@ -16,7 +16,7 @@ type wakes struct {
 	committed <-chan struct{}
 	recheck   <-chan string
 	queues    []string
-	due       []string // the queues that have yet to hear of the last commit
+	due       []string // the queues not yet woken for the last commit
 }
 
 // WaitForNotification implements riverdriver.Listener. It must not be called concurrently.

@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Every queue is told of a commit, once: more commits before anybody looked are no
-// more news, and one of which nobody looked yet is not lost.
+// A commit wakes each queue once. Further commits before a queue has looked are merged, and none is lost.
 func TestACommitWakesEveryQueue(t *testing.T) {
 	t.Parallel()
 	d, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "chant.db"))

@@ -19,8 +19,8 @@ type Post struct {
 	PostedAt time.Time
 }
 
-// Posts remembers what was last written to the forge, so that nothing is written twice. The server's facts share its
-// table.
+// Posts remembers what was last written to the forge, so that nothing is written twice. The loop's stored facts
+// (hosting.Fact) use the same table.
 type Posts struct{ db *DB }
 
 // NewPosts returns the store of posts in d.

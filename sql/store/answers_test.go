@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Systemorph/MeshWeaver#1852.
 func TestARenamedRepositoryStaysItself(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

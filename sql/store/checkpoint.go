@@ -11,7 +11,7 @@ import (
 const (
 	// checkpointPause is how long commits gather before their pages are copied.
 	checkpointPause = 500 * time.Millisecond
-	// It is quiet if there are fewer than calmCommits in calmTime. Otherwise a checkpoint starts after mostGathered
+	// A quiet moment has fewer than calmCommits in calmTime. Without one, a checkpoint starts after mostGathered
 	// commits, which write about 400 MB.
 	calmTime     = 100 * time.Millisecond
 	calmCommits  = 15
@@ -25,7 +25,7 @@ type checkpointer struct {
 	conn    *sql.DB
 	write   *sql.DB
 	commits func() int64
-	dirty   chan struct{} // has room for one
+	dirty   chan struct{} // buffered, so that one signal can wait
 	cancel  context.CancelFunc
 	ended   chan struct{}
 }

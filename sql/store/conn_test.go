@@ -94,7 +94,7 @@ func TestAKeptStatementWorksAfterItFailed(t *testing.T) {
 	t.Parallel()
 	d := scratch(t)
 	for i, fails := range []bool{true, false, true, false} {
-		n := 1 // taken
+		n := 1 // violates the unique constraint
 		if !fails {
 			n = 100 + i
 		}

@@ -50,7 +50,7 @@ type Inbox struct {
 type waiter struct {
 	row    db.InsertDeliveryParams
 	header []byte
-	body   []byte // packed
+	body   []byte // compressed
 	// answer receives one result. It is buffered, so that the committing goroutine never blocks.
 	answer chan accepted
 }

@@ -70,7 +70,7 @@ func TestADeliveryIsStoredOnceAndWakesOnce(t *testing.T) {
 			}
 		}
 		got := must[[]store.Delivery](t)(store.NewDeliveries(d).Pending(t.Context(), 10))
-		for i := range got { // in order; a conflict may use a number up
+		for i := range got { // IDs increase, but a duplicate may leave a gap
 			if i > 0 && got[i].ID <= got[i-1].ID {
 				t.Errorf("numbered %d after %d", got[i].ID, got[i-1].ID)
 			}
@@ -119,7 +119,7 @@ func TestWhatIsNotAcknowledgedIsNotThere(t *testing.T) {
 func TestABadDeliveryDoesNotLoseItsNeighbours(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {
-		// The second delivery that is bad breaks a constraint.
+		// A second delivery named bad breaks this constraint.
 		if _, err := d.Write.Exec(`CREATE UNIQUE INDEX bad ON deliveries (event) WHERE guid LIKE 'bad%'`); err != nil {
 			t.Fatal(err)
 		}
@@ -243,12 +243,12 @@ func TestWorkStandsBackWhileDeliveriesRushIn(t *testing.T) {
 			}
 		}
 		accept(7)
-		b.Yield(t.Context(), time.Hour) // that many are no rush
+		b.Yield(t.Context(), time.Hour) // seven deliveries are not a burst
 		clock.Store(int64(time.Minute))
 		accept(1)
-		b.Yield(t.Context(), time.Hour) // the others came long ago
+		b.Yield(t.Context(), time.Hour) // the first seven are too old to count
 		accept(7)
-		b.Yield(t.Context(), time.Millisecond) // not for ever
+		b.Yield(t.Context(), time.Millisecond) // a burst, but the wait is limited
 		ended := make(chan struct{})
 		go func() {
 			b.Yield(t.Context(), time.Hour)

@@ -19,7 +19,7 @@ type logSync struct {
 	mu            sync.Mutex
 	ended         *sync.Cond
 	running       bool
-	started, done int64 // syncs
+	started, done int64 // numbers of syncs
 	failed        error
 }
 
@@ -52,7 +52,7 @@ func (s *logSync) wait() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for mine := s.started + 1; s.done < mine && s.failed == nil; {
-		if s.running { // it may have begun before our commit
+		if s.running { // a running sync may have begun before our commit
 			s.ended.Wait()
 			continue
 		}

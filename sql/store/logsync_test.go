@@ -32,7 +32,7 @@ func TestASyncThatBeganBeforeTheCommitDoesNotCount(t *testing.T) {
 	if err := <-first; err != nil {
 		t.Fatal(err)
 	}
-	<-begun // so there is another
+	<-begun // so a second sync starts
 	select {
 	case <-second:
 		t.Fatal("answered before its sync ended")
@@ -102,7 +102,7 @@ func TestADeliveryIsNotAcknowledgedWhenTheDiskFails(t *testing.T) {
 	broken := errors.New("input/output error")
 	d.log.sync = func(*os.File) error { return broken }
 	b := NewInbox(d, nil)
-	for range 2 { // the second is in the database by then, and still not safe
+	for range 2 { // the second time it is a duplicate, but still not synced
 		fresh, err := b.Accept(t.Context(), Delivery{GUID: "d1", State: DeliveryIgnored})
 		if fresh || !errors.Is(err, broken) {
 			t.Errorf("fresh %v, %v", fresh, err)

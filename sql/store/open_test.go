@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// at is a time stores give back as it is: whole milliseconds, UTC.
+// at returns a time that survives being stored: whole milliseconds, UTC.
 func at(seconds int64) time.Time { return time.Unix(1_800_000_000+seconds, 0).UTC() }
 
 // tx runs do in a durable transaction.

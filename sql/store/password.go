@@ -15,7 +15,7 @@ func (d *DB) ChangePassword(ctx context.Context, source string) error {
 	}
 	parsed, err := pgxpool.ParseConfig(source)
 	if err != nil {
-		return err // without the password
+		return err // the error does not include the password
 	}
 	config := d.Postgres.Config().ConnConfig
 	config.Password = parsed.ConnConfig.Password

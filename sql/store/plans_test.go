@@ -91,7 +91,7 @@ func TestTheNewestFinishedPlanOfAHeadCounts(t *testing.T) {
 	})
 }
 
-// However many plans a pull request has, none that counts is hidden by others.
+// However many plans a pull request has, the newest of each digest is found.
 func TestEarlierPlansAreOnePerDigestWhateverCameBetween(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

@@ -99,7 +99,7 @@ func TestBehindPgBouncerReadersStillCannotWrite(t *testing.T) {
 			t.Errorf("a reader's write: %v", err)
 		}
 	}
-	const listener = 1 // the queue takes it out of its pool
+	const listener = 1 // the queue's LISTEN connection is outside the pool
 	if n := d.Write.Stats().MaxOpenConnections + d.Read.Stats().MaxOpenConnections + int(d.Postgres.Stat().MaxConns()) + listener; n > defaultPoolSize {
 		t.Errorf("one process opens %d connections, and the last would wait for the others", n)
 	}

@@ -63,7 +63,7 @@ func withPoolerAdvice(err error) error {
 func (d *DB) connect(ctx context.Context, source string) error {
 	config, err := pgxpool.ParseConfig(source)
 	if err != nil {
-		return err // without the password
+		return err // the error does not include the password
 	}
 	if config.ConnConfig.ConnectTimeout == 0 {
 		config.ConnConfig.ConnectTimeout = connectTime
@@ -130,7 +130,7 @@ func readOnly(ctx context.Context, conn *pgx.Conn) error {
 // shown is the URL of a database without its password.
 func shown(source string) string {
 	u, err := url.Parse(source)
-	if err != nil { // whose text quotes the URL
+	if err != nil { // do not show the error, which quotes the URL
 		return "of this URL"
 	}
 	if u.User != nil {

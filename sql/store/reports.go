@@ -14,7 +14,7 @@ type Report struct {
 	Repo     string
 	RunID    string // the ID that the run gave itself; unique in a repository
 	Progress int64  // grows with each report of the run
-	Body     []byte // JSON, as its reader encodes it
+	Body     []byte // JSON, encoded by the caller
 	Received time.Time
 	Updated  time.Time
 }

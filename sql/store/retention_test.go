@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// What is old goes, but never what an open pull request or a waiting gate needs.
+// Old rows are deleted, except those that an open pull request or a waiting gate needs.
 func TestWhatIsOldAndNeededByNothingIsForgotten(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

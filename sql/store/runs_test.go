@@ -46,8 +46,7 @@ func TestARunIsSavedStepByStep(t *testing.T) {
 	})
 }
 
-// A list brings what its rows show: what a run says of itself, and what its repository is
-// called; the states, which hold every plan, stay where they are.
+// A list of runs has each run's summary and its repository's name, but does not load the large states.
 func TestAListOfRunsBringsWhatItsRowsShow(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

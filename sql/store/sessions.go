@@ -17,7 +17,8 @@ type Session struct {
 	Expires  time.Time
 	// Account is the ID on the forge, or 0 in a session that an earlier release started.
 	Account int64
-	// Grant is the encrypted OAuth token, on a forge that has to be asked with it.
+	// Grant is the encrypted OAuth token. It is set only for a forge on which chant needs it to check that the account
+	// is still enabled.
 	Grant string
 }
 

@@ -20,9 +20,8 @@ func pull(number int) store.Subject {
 	return store.Subject{RepoKey: repoKey, Kind: store.SubjectPull, Name: strconv.Itoa(number)}
 }
 
-// Whatever the order of facts and settles, two settles at once included: when
-// every fact was followed by the settles it asked for, the newest fact was seen
-// by a settle that began after it.
+// In any order of changes and reconciliations, even two at once, the newest change is seen by a reconciliation that
+// began after it.
 func TestNoFactIsLostBetweenSettles(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {
@@ -32,7 +31,7 @@ func TestNoFactIsLostBetweenSettles(t *testing.T) {
 			number++
 			ctx, sub := t.Context(), pull(number)
 			facts, seen := int64(0), int64(0)
-			var running []int64 // generations of settles that have begun
+			var running []int64 // generations of the reconciliations that have begun
 			queued := false
 			step := func(err error) {
 				if err != nil {
@@ -58,7 +57,7 @@ func TestNoFactIsLostBetweenSettles(t *testing.T) {
 					if facts++; generation != facts {
 						rt.Fatalf("fact %d raised to %d", facts, generation)
 					}
-					queued = queued || first // otherwise the settle under way queues the next
+					queued = queued || first // otherwise the running reconciliation queues the next
 				case "begin":
 					if queued {
 						begin()

@@ -29,9 +29,8 @@ func shortRef(ref string) string {
 	return ref
 }
 
-// checks finds the commit whose checks moved. Gitea tells of commit statuses and,
-// from 1.24 on, of workflows; Forgejo 11 of neither, from 12 on it tells of runs
-// that ended.
+// checks finds the commit whose checks have changed. Gitea sends events for commit statuses and, from 1.24, for
+// workflows. Forgejo 11 sends neither, and Forgejo 12 sends one for a run that has ended.
 func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	sha, field := p.SHA, "sha"
 	switch d.Event {

@@ -1,8 +1,6 @@
-// Package forgejo decodes the deliveries of Forgejo and Gitea; family.go holds
-// what differs between the two. It reads only what our events need, and trusts
-// only what the signature covers. A review comes without its id and its commit,
-// a dismissal does not come at all: both only say where to look again. It makes
-// no call and reads no clock.
+// Package forgejo decodes the webhook deliveries of Forgejo and Gitea; family.go has the differences between the two.
+// It reads only what chant's events need, and trusts only what the signature covers. A review's webhook lacks its ID
+// and commit, and a dismissal has none, so reviews must be read from the API. It makes no request and reads no clock.
 package forgejo
 
 import (
@@ -25,8 +23,7 @@ func New(instance engine.Instance, secrets [][]byte) webhooks.Decoder {
 	return &decoder{instance: instance, secrets: secrets}
 }
 
-// Verify implements webhooks.Decoder. Without a secret of its own a hook sends
-// an empty signature, which signs nothing.
+// Verify implements webhooks.Decoder. A webhook without a secret sends an empty signature, which is refused.
 func (d *decoder) Verify(h http.Header, body []byte) error {
 	if err := decode.CheckRoute(h, engine.Forgejo); err != nil {
 		return err

@@ -107,7 +107,6 @@ func TestRecordedDeliveriesVerifyAndNoOtherBodyDoes(t *testing.T) {
 	}
 }
 
-// seoes/proval#23.
 func TestTheForgesOwnHeaderNamesTheEvent(t *testing.T) {
 	t.Parallel()
 	body := hooktest.Read(t, "testdata/pull_request-synchronized.json")

@@ -88,7 +88,7 @@ func (p *payload) member(name string) any {
 		return decode.Wanted{"head_sha": &p.WorkflowRun}
 	case "workflow_job":
 		return decode.Wanted{"head_sha": &p.WorkflowJob}
-	case "run": // the only member that says where a run of Forgejo's was
+	case "run": // only this field has the commit of a Forgejo Actions run
 		return decode.Wanted{"commit_sha": &p.ActionRun, "repository": p.Repository.wanted()}
 	case "changes":
 		return decode.Wanted{"title": &p.TitleChanged, "ref": &p.BaseChanged}

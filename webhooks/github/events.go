@@ -137,7 +137,7 @@ func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	switch {
 	case p.CheckApp == "github-actions":
 	case pressed && (own || d.Event == "check_suite"):
-		number, _ := strconv.Atoi(p.ExternalID) // a suite has none
+		number, _ := strconv.Atoi(p.ExternalID) // a check suite has no external ID
 		changed.Rerun = engine.Rerun{App: p.CheckApp, By: d.Sender, Number: max(number, 0)}
 	case own:
 		return decode.Unused(d, "chant's own check run")

@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/hooktest"
 )
 
-// becomes says what we take: by event and action, or by event for every action
-// that is not named. Of two, the payload decides. All else is ignored.
+// becomes has the events that a webhook may decode to, by event and action, or by event alone for the other actions. If
+// two are listed, the payload decides. All other webhooks are ignored.
 var becomes = map[string][]string{
 	"check_run":                           {"ChecksChanged"},
 	"check_suite":                         {"ChecksChanged"},
@@ -54,7 +54,7 @@ func wanted(event string, body []byte) []string {
 	return []string{"Ignored"}
 }
 
-// seen counts what examples became.
+// seen counts the examples by the event that they decoded to.
 type seen map[string]int
 
 func (s seen) check(t *testing.T) {
@@ -86,7 +86,7 @@ func TestEveryExampleOfGitHubBecomesAnEventOrIsIgnoredForAReason(t *testing.T) {
 	counts.check(t)
 }
 
-// eventOf is the event of a file of go-playground/webhooks whose name is another.
+// eventOf has the event of each file of go-playground/webhooks that is not named after it.
 var eventOf = map[string]string{
 	"pull_request_issue_comment": "issue_comment",
 	"repository_edited":          "repository",

@@ -91,7 +91,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// BenchmarkDecode is what stands between a signature and the inbox.
+// BenchmarkDecode measures the work between checking a signature and storing the delivery.
 func BenchmarkDecode(b *testing.B) {
 	body := hooktest.Read(b, "testdata/pull_request-opened.json")
 	body = append(bytes.TrimRight(body, " \n}"), []byte(`,"padding":[`+strings.Repeat(`{"url":"https://api.github.com/repos/acme/infra","id":123456,"site_admin":false},`, 150)+`null]}}`)...)

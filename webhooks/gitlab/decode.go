@@ -12,14 +12,11 @@ import (
 	"github.com/chant-bot/chant/webhooks/internal/decode"
 )
 
-// Decode turns one verified body into a delivery. It is pure. The error names
-// what is missing or broken; an event or action we have no use for is
-// engine.Ignored.
+// Decode turns one verified body into a delivery. It is pure. The error names what is missing or broken, and an event
+// or action that chant does not use is engine.Ignored.
 //
-// Of the two update hooks that one push to a merge request can send, with two
-// ids, only that with the oldrev says that the head moved; the other is ignored.
-// Should both say it, they settle one merge request, which is planned once for
-// its head and its base.
+// One push to a merge request can send two update webhooks. Only the one with oldrev reports a new head, and the other
+// is ignored. If both did, the merge request would still be planned only once for its head and base.
 func Decode(instance engine.Instance, h http.Header, body []byte) (webhooks.Delivery, error) {
 	d, err := decode.Open(instance, h, decode.Fields{
 		Event:    "X-Gitlab-Event",
@@ -59,9 +56,9 @@ func Decode(instance engine.Instance, h http.Header, body []byte) (webhooks.Deli
 	return d, err
 }
 
-// idField is the header field with the delivery's id, which a resent delivery
-// carries again: the signed one first. "" before GitLab 17.4. X-Gitlab-Event-UUID
-// is no id, all hooks of one push share it.
+// idField returns the header with the delivery's ID, which stays the same when it is resent. It prefers the signed
+// header, and returns "" before GitLab 17.4. X-Gitlab-Event-UUID is not used, because all webhooks of one push share
+// it.
 func idField(h http.Header) string {
 	for _, field := range []string{"webhook-id", "Idempotency-Key"} {
 		if h.Get(field) != "" {

@@ -39,9 +39,8 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	return decode.Unused(d, "does not change the head, target branch or draft state")
 }
 
-// note: only a note that was just created can hold commands, never an edited one.
-// GitLab before 16.11 names no action and sends no edits. Notes on lines and in
-// threads have the ids of all notes of a merge request, so they are of one kind.
+// note decodes a comment. Only a new one can have commands, never an edited one. GitLab before 16.11 names no action
+// and sends no edits. Inline and thread notes share their IDs with other notes, so all get the same kind.
 func note(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	a := &p.Attributes
 	if a.ID == 0 {

@@ -1,9 +1,7 @@
-// Package gitlab decodes GitLab's webhook deliveries. It reads only what our
-// events need and trusts only that the sender knows the secret.
-// It makes no call; the clock it is given only bounds the age of a signature.
+// Package gitlab decodes GitLab's webhook deliveries. It reads only what our events need and trusts only that the
+// sender knows the secret. It makes no call; the clock it is given only bounds the age of a signature.
 //
-// GitLab has no hook for a commit status: the pipeline a status is written to
-// moves with it, and its hook says so.
+// GitLab has no webhook for a commit status. A status changes the pipeline that it is written to, which sends one.
 package gitlab
 
 import (

@@ -70,7 +70,7 @@ func TestAStoredDeliveryDecodesAgainFromItsKeptHeader(t *testing.T) {
 	}
 }
 
-// runatlantis/atlantis#3089: two update hooks of one push, whichever is first.
+// One push sends two update webhooks, in either order.
 func TestOfADoubledUpdateHookOneSaysThatTheHeadMoved(t *testing.T) {
 	t.Parallel()
 	var moved []engine.Event
@@ -101,7 +101,6 @@ func TestARequestForChangesIsAReview(t *testing.T) {
 	}
 }
 
-// runatlantis/atlantis#3566.
 func TestAnUpdateOfAnythingButHeadTargetAndDraftPlansNothing(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"labels", "reviewers", "milestone", "locked", "description", "nothing_said"} {
@@ -116,7 +115,6 @@ func TestAnUpdateOfAnythingButHeadTargetAndDraftPlansNothing(t *testing.T) {
 	}
 }
 
-// Forge-facts 2.1.
 func TestADeliveryIsKnownAgainByItsIDAndByWhatItSaysWhenItHasNone(t *testing.T) {
 	t.Parallel()
 	body := string(hooktest.Read(t, "testdata/push-branch.json"))

@@ -13,7 +13,7 @@ import (
 // states are only hints about what to read from the forge.
 type payload struct {
 	Kind, Ref, Before, After string
-	Pipeline                 bool // set before decoding
+	Pipeline                 bool // true for a pipeline event; set before decoding
 
 	ProjectID  int64
 	Project    project

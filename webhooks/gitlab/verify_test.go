@@ -65,7 +65,7 @@ func TestOnlyAConfiguredTokenVerifies(t *testing.T) {
 	}
 }
 
-// signingToken is one of 32 bytes that all are b.
+// signingToken returns a signing token whose 32 bytes are all b.
 func signingToken(b byte) (token string, key []byte) {
 	key = []byte(strings.Repeat(string(b), 32))
 	return "whsec_" + base64.StdEncoding.EncodeToString(key), key
@@ -77,7 +77,6 @@ func sign(key []byte, id, stamp, body string) string {
 	return "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
 }
 
-// Forge-facts 2.1.
 func TestWithASigningTokenOnlyItsSignatureVerifies(t *testing.T) {
 	t.Parallel()
 	const body = `{"object_kind":"push"}`

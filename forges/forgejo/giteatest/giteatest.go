@@ -1,5 +1,4 @@
-// Package giteatest runs a real Gitea on loopback for tests of the slow lane, and
-// speaks to its API as its people do.
+// Package giteatest runs a real Gitea on loopback for slow tests, and calls its API as its users would.
 package giteatest
 
 import (

@@ -7,5 +7,5 @@ func MayMatchUnder(pattern, prefix string) bool {
 	if at := strings.IndexAny(pattern, `*?[{\`); at >= 0 && strings.HasPrefix(prefix, pattern[:at]) {
 		return true
 	}
-	return strings.HasPrefix(pattern, prefix) || strings.HasPrefix(pattern, "/") // a regular expression
+	return strings.HasPrefix(pattern, prefix) || strings.HasPrefix(pattern, "/") // "/" starts a regular expression
 }

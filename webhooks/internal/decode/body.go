@@ -40,8 +40,8 @@ func Body(forge string, body []byte, member func(name string) any) error {
 	return nil
 }
 
-// textDecoder reads one text. Forges repeat no member and send UTF-8; checking
-// that again for a signed body would only make strange ones undeliverable.
+// textDecoder returns a decoder that allows duplicate names and invalid UTF-8. Forges send neither, and checking a
+// signed body for them would only lose unusual deliveries.
 func textDecoder(text []byte) *jsontext.Decoder {
 	return jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 }
@@ -103,8 +103,8 @@ func take(dec *jsontext.Decoder, target any) error {
 	return err
 }
 
-// skip checks a value and passes over it. The body is in memory, so reading it whole
-// costs no copy, and half of what going through its tokens does.
+// skip validates the next value and discards it. The body is in memory, so reading the value whole needs no copy, and
+// takes half as long as reading its tokens.
 func skip(dec *jsontext.Decoder) error {
 	_, err := dec.ReadValue()
 	return err

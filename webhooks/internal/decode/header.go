@@ -1,6 +1,5 @@
-// Package decode is what the decoders of all forges share: what a delivery's
-// header says, its signature, the few members that are wanted of its body, and
-// the events that every forge tells alike.
+// Package decode has what the decoders of all forges share: reading a delivery's headers, checking its signature,
+// picking fields from its body, and the events that are alike on every forge.
 package decode
 
 import (
@@ -21,8 +20,8 @@ type Fields struct {
 	Event string
 	// Delivery holds the id; "" when there is none and the caller makes one.
 	Delivery string
-	// Kept are canonical names of what decoding again needs and what tells an
-	// operator which hook sent the delivery. No signature is among them.
+	// Kept are the canonical names of the headers to store: those needed to decode the delivery again, and those that
+	// identify its webhook. No signature is among them.
 	Kept []string
 }
 
@@ -83,10 +82,9 @@ var families = [...]struct {
 	{"X-Hub-", engine.GitHub},
 }
 
-// CheckRoute refuses a delivery whose header names another forge than the one
-// this route is for, whoever signed it: the secrets of two forges may be one.
-// The error is a *webhooks.MisroutedError. A header that names no forge passes;
-// it fails for its signature.
+// CheckRoute refuses a delivery whose headers name another forge than the route's, even if it is signed, because two
+// forges may share a secret. The error is a *webhooks.MisroutedError. A delivery that names no forge passes, and then
+// fails the signature check.
 func CheckRoute(h http.Header, route engine.ForgeKind) error {
 	var sent [len(families)]bool
 	for name := range h {

@@ -26,9 +26,8 @@ func HexSignature(h http.Header, field, prefix string) ([]byte, error) {
 	return given, nil
 }
 
-// Match proves that one of the secrets made this HMAC-SHA256 of the parts,
-// written one after another. It tries every secret whichever matches, so that
-// time tells nothing about the list; an empty one makes no signature.
+// Match checks that one of the secrets made this HMAC-SHA256 of the concatenated parts. It always tries every secret,
+// so that timing reveals nothing about the list. An empty secret never matches.
 func Match(secrets [][]byte, given []byte, parts ...[]byte) error {
 	return AnySecret(secrets, func(secret []byte) bool {
 		mac := hmac.New(sha256.New, secret)

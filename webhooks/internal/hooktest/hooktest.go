@@ -95,8 +95,8 @@ func Golden(t *testing.T, f Fixture, decode Decode, update bool) {
 	}
 }
 
-// DecodesAgain proves that what is kept of a header decodes the delivery once
-// more, and that secret, a field of it, is not kept.
+// DecodesAgain checks that the stored headers are enough to decode the delivery again, and that the header named secret
+// is not stored.
 func DecodesAgain(t *testing.T, f Fixture, decode Decode, secret string) {
 	t.Helper()
 	first, err := decode(f.Header, f.Body)

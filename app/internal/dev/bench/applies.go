@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// applies times an approved pull request from its merge to applied, over
-// terraform by hand that plans and applies the same roots.
+// applies times an approved pull request from its merge until it is applied. The baseline is Terraform run directly on
+// the same roots.
 func applies(ctx context.Context, b *bench) error {
 	const roots = 10
 	w, err := newWorld(ctx, b, settings{roots: roots, terraform: b.terraform})
@@ -42,8 +42,8 @@ func applies(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// timeApply has a change planned and approved, and hands over the deliveries of
-// its merge and of its checks when the server has nothing else to do.
+// timeApply has a change planned and approved. Once the server is idle, it delivers the webhooks of the merge and its
+// checks, and times the apply.
 func (w *world) timeApply(ctx context.Context, value string, roots int) (time.Duration, error) {
 	pr, err := w.approved(ctx, value, roots)
 	if err != nil {

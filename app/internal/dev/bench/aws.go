@@ -110,7 +110,7 @@ func (b *bench) against(figure, baseline, unit string, limit float64, ours, thei
 	return nil
 }
 
-// pairs adds the ratio of samples that were taken in turn, and each side's own figure.
+// pairs adds the ratio of chant's samples to the baseline's, and the figures of both.
 func (b *bench) pairs(figure, baseline, unit string, limit float64, ours, theirs []float64) {
 	b.atMost(figure+", of "+baseline, over(ours, theirs), limit, ratio)
 	b.note(figure, ours, unit)

@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// beforeBar is the only bar that needs -before.
+// beforeBar is the only benchmark that needs -before.
 const beforeBar = "before"
 
 // findBefore returns the absolute path of the earlier build, or "" if none is given or needed.
@@ -52,7 +52,7 @@ func noteAgainstBefore(ctx context.Context, b *bench) error {
 		defer w.close()
 		sides = append(sides, seconds(ctx, w.timeWholeNote))
 	}
-	if _, err := inTurn(2, sides...); err != nil { // the first ones start what later ones find running
+	if _, err := inTurn(2, sides...); err != nil { // discard the first rounds, which warm up the server
 		return err
 	}
 	taken, err := inTurn(b.of(31, 2), sides...)
@@ -65,9 +65,9 @@ func noteAgainstBefore(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// stormAgainstBefore puts both builds in one storm, because a percentile from separate runs is noisy.
-// Each has its own forge, or it would find the other's notes. Each gets half the rate,
-// so the machine takes as many webhooks a second as in the bar pushes.
+// stormAgainstBefore sends a burst of webhooks to both builds at once, because a percentile from separate runs is
+// noisy. Each has its own forge, or it would find the other's notes. Each gets half the rate, so that the total equals
+// that of the benchmark "pushes".
 func stormAgainstBefore(ctx context.Context, b *bench) error {
 	const rate = pushRate / 2
 	n := b.of(1000, 40)

@@ -20,7 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// clouds plans 200 ARM and 200 GCP resources, each 50 ms away.
+// clouds plans 200 ARM and 200 GCP resources, with 50 ms of latency for each call.
 func clouds(ctx context.Context, b *bench) error {
 	server := cloudtest.Start()
 	defer server.Close()

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// composing parses, composes, digests and summarises the JSON of few entries and many.
+// composing times parsing, composing, hashing and summarising a small and a large change set.
 func composing(ctx context.Context, b *bench) error {
 	few, many := 10_000, b.of(100_000, 20_000)
 	small, err := partsText(few)
@@ -70,7 +70,7 @@ func composeAndSummarise(text []byte) error {
 
 // timePerEntry returns the nanoseconds that work takes for each entry. It first collects the garbage of earlier rounds.
 func timePerEntry(work func([]byte) error, text []byte, entries int) (float64, error) {
-	rounds := max(1, 100_000/entries) // as much work in each sample
+	rounds := max(1, 100_000/entries) // so that each sample has the same amount of work
 	runtime.GC()
 	begin := time.Now()
 	for range rounds {

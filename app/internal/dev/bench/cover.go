@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// covered asks which of many merges covers which of 200 members.
+// covered times deciding which of many merges covers each of 200 members.
 func covered(_ context.Context, b *bench) error {
 	const members, entries = 200, 50
 	merges, fresh, err := mergesOver(b.of(1_000, 50), members, entries)
@@ -34,8 +34,8 @@ func covered(_ context.Context, b *bench) error {
 	return nil
 }
 
-// mergesOver are merges that each planned five members, and the plan of all; no merge
-// planned the last tenth of them.
+// mergesOver returns n merges that each planned five members, and a plan of all members. No merge planned the last
+// tenth of the members.
 func mergesOver(n, members, entries int) ([]cover.Merge, cover.Side, error) {
 	side := func(from, many int, plan string) (cover.Side, error) {
 		d, err := digest.Of("terraform-plan", digest.StringOf(plan))

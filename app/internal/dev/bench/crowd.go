@@ -10,11 +10,10 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// crowd is many pull requests, each with a push whose deliveries were not
-// handed over yet.
+// crowd is many pull requests, each with a push whose webhooks have not been delivered yet.
 type crowd struct {
 	pulls  []*forgetest.Pull
-	pushes []push // one a pull request
+	pushes []push // one for each pull request
 }
 
 // push is the two webhooks that a forge sends for one push: one for the branch, and one for its pull request.
@@ -40,7 +39,7 @@ func (w *world) newCrowd(ctx context.Context, n int) (*crowd, error) {
 	if err := w.forge.Quiesce(ctx); err != nil {
 		return nil, err
 	}
-	w.post.fetch() // nobody is told before the push
+	w.post.fetch() // discard the webhooks from before the push
 	if err := w.branches(ctx, n, "pushed"); err != nil {
 		return nil, err
 	}
@@ -118,8 +117,7 @@ func (c *crowd) unplanned(w *world) int {
 	return missing
 }
 
-// twice counts what was said twice: a second note, or a status equal to the one
-// before it.
+// twice counts the duplicate writes to the forge: a second note, or a status equal to the one before it.
 func (c *crowd) twice(w *world) int {
 	twice := 0
 	for _, pr := range c.pulls {

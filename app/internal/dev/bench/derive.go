@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// derive selects, layers and composes few components and many, each with four edges,
-// and compares the time a component takes.
+// derive compares the time per component of selecting, ordering and grouping a few components and many.
 func derive(_ context.Context, b *bench) error {
 	few, many := 1_250, b.of(5_000, 2_500)
 	small, err := estateOf(few)
@@ -53,10 +52,9 @@ func timeDerive(in compose.Input, rounds int) (float64, error) {
 	return time.Since(begin).Seconds(), nil
 }
 
-// estateOf is n components with up to four edges each to some not far before them.
-// Half of the edges are reads; each twentieth component is of a kind that does not
-// group, and a tenth of the outputs have no value. It is one knot, to be split in many
-// places.
+// estateOf is n components with up to four edges each to some not far before them. Half of the edges are reads; each
+// twentieth component is of a kind that does not group, and a tenth of the outputs have no value. The graph is
+// connected, so grouping has to split it in many places.
 func estateOf(n int) (compose.Input, error) {
 	in := compose.Input{
 		Kinds:   map[string]compose.Ability{"terraform-apply": {Groups: true}},

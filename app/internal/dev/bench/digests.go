@@ -101,7 +101,7 @@ func digestOnce(args []string) error {
 			return err
 		},
 		"jsontext": func(plan []byte) error {
-			text := jsontext.Value(plan) // in place: nobody needs the plan again
+			text := jsontext.Value(plan) // in place, since the plan is not needed again
 			err := text.Canonicalize()
 			sha256.Sum256(text)
 			return err

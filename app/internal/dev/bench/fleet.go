@@ -178,7 +178,7 @@ func (f *fleet) sweeps(ctx context.Context, n int) (err error) {
 	return nil
 }
 
-// drain is quiet with less polling.
+// drain waits until the server is idle, like quiet, but polls less often.
 func (f *fleet) drain(ctx context.Context) error {
 	return f.await(ctx, "the server to have nothing to do", func() (bool, error) {
 		time.Sleep(100 * time.Millisecond)
@@ -199,7 +199,7 @@ func (f *fleet) renewBudget() {
 }
 
 func noteOf(pr *forgetest.Pull) string {
-	note, _ := pr.Repo.CommentWith(pr.Number, "<!-- chant-pr:") // empty without one
+	note, _ := pr.Repo.CommentWith(pr.Number, "<!-- chant-pr:") // empty if there is no note
 	return note.Body
 }
 

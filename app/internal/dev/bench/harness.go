@@ -19,7 +19,7 @@ type bar struct {
 	measure     func(ctx context.Context, b *bench) error
 }
 
-// bench is one run over some bars.
+// bench is one run of some benchmarks.
 type bench struct {
 	chant, terraform, self string // programs
 	before                 string // an earlier build of chant; may be empty
@@ -27,9 +27,9 @@ type bench struct {
 	short, real            bool
 	progress               io.Writer
 
-	bar        string // being measured
+	bar        string // the benchmark being measured
 	rows       []row
-	unmeasured []string // bars that were left out, with the reason
+	unmeasured []string // skipped benchmarks, with the reason
 }
 
 // row is one line of the table.
@@ -153,8 +153,7 @@ func (b *bench) missed() error {
 // sample measures one thing once, in any unit.
 type sample func() (float64, error)
 
-// inTurn takes n samples of each, A B A B, so that what the machine does
-// meanwhile it does to all.
+// inTurn takes n samples of each function, alternating A B A B, so that other load on the machine affects all alike.
 func inTurn(n int, of ...sample) ([][]float64, error) {
 	taken := make([][]float64, len(of))
 	for range n {
@@ -169,7 +168,7 @@ func inTurn(n int, of ...sample) ([][]float64, error) {
 	return taken, nil
 }
 
-// over divides pair by pair.
+// over divides each of chant's samples by the corresponding sample of the baseline.
 func over(ours, floor []float64) []float64 {
 	out := make([]float64, len(ours))
 	for i := range ours {

@@ -33,7 +33,7 @@ func idle(ctx context.Context, b *bench) error {
 // idleRound is what one server took to start, and what it held afterwards.
 type idleRound struct {
 	fresh, again time.Duration
-	floor        time.Duration // of chant version, between the two starts
+	floor        time.Duration // the time of chant version, as a baseline
 	memory       float64       // bytes
 }
 
@@ -62,8 +62,8 @@ func (b *bench) idleOnce(ctx context.Context) (idleRound, error) {
 	return idleRound{fresh: w.firstStart, again: again, floor: floor, memory: memory}, err
 }
 
-// timeVersion is the floor of a start: the same program loads and initializes its packages, and does nothing else.
-// It takes the mean of a few runs, because one is short enough for the scheduler to decide it.
+// timeVersion times chant version, the baseline for a start: the program loads and initializes its packages, and does
+// nothing else. It takes the mean of a few runs, because one is short enough for scheduling noise to dominate.
 func timeVersion(ctx context.Context, program string) (time.Duration, error) {
 	const runs = 5
 	begin := time.Now()

@@ -17,8 +17,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// ledgers measures appends: processes, how they grow with the branch, and many
-// at once over smart HTTP.
+// ledgers measures ledger appends: the processes that one starts, its cost as the branch grows, and many at once over
+// HTTP.
 func ledgers(ctx context.Context, b *bench) error {
 	if err := appendProcesses(ctx, b); err != nil {
 		return err
@@ -86,7 +86,7 @@ func appendSizes(ctx context.Context, b *bench, name string, path func(int) stri
 			_, err := l.Update(ctx, "append", line(path(next), "{}"))
 			return time.Since(begin).Seconds(), err
 		}
-		for range 3 { // the first ones read the trees
+		for range 3 { // warm up: the first appends read the git trees
 			if _, err := take[i](); err != nil {
 				return err
 			}
@@ -127,7 +127,7 @@ func appendProcesses(ctx context.Context, b *bench) error {
 		return err
 	}
 	l, clone, _, done, err := served(ctx, b)
-	restore() // the clone keeps to the git it found, the forge does not
+	restore() // the clone keeps the counting git; the forge gets the real one
 	if err != nil {
 		return err
 	}
@@ -151,8 +151,8 @@ func appendProcesses(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// countGit puts a program before git that notes each start. The count since the
-// last call leaves out fetch and push, and what git starts itself.
+// countGit puts a wrapper for git on the PATH that logs each start. started returns the count since its last call,
+// without fetch, push and git's own subprocesses.
 func countGit(b *bench) (started func() (int, error), restore func(), err error) {
 	program, err := osexec.LookPath("git")
 	if err != nil {

@@ -1,8 +1,6 @@
-// Command bench measures every number this project promises and exits 1 when
-// one is missed, naming it. Speeds are ratios to a floor that runs beside ours
-// in the same minutes, so that a slow or busy machine is slow for both. It
-// drives the real program against a forge on loopback; it may not change what
-// it measures.
+// Command bench measures every performance figure that this project promises. If one misses its limit, it names it and
+// exits with 1. A speed is a ratio to a baseline that runs in the same minutes, so that a slow or busy machine is slow
+// for both. It runs the real, unmodified program against a forge on loopback. BAR is the name of a benchmark.
 //
 //	go run ./app/internal/dev/bench [-short] [-chant bin/chant] [-before PATH] [BAR ...]
 package main
@@ -22,8 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// bars in the order they are measured; what needs a quiet machine most comes
-// first.
+// bars returns the benchmarks in the order in which they run. Those that most need a quiet machine come first.
 func bars() []bar {
 	return []bar{
 		{"idle", "start and memory of a server that has nothing to do", idle},

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// notes times how long a pull request waits for its note, over terraform by
-// hand on the same roots, and counts what was written on the forge for it.
+// notes times how long a pull request waits for its note, and counts its writes to the forge. The baseline is Terraform
+// run directly on the same roots.
 func notes(ctx context.Context, b *bench) error {
 	sizes := []struct {
 		roots, rounds int
@@ -32,9 +32,8 @@ func notes(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// noteOf measures pull requests over every root of a repository: seconds of
-// ours and of terraform by hand, how much more processor time ours takes until
-// all is quiet, and the writes on the forge.
+// noteOf measures pull requests that change every root. It returns the seconds of chant and of plain Terraform, chant's
+// relative processor time until it is idle, and the writes to the forge.
 func (b *bench) noteOf(ctx context.Context, roots, rounds int) (taken [][]float64, cpu, writes []float64, err error) {
 	w, err := newWorld(ctx, b, settings{roots: roots, terraform: b.terraform})
 	if err != nil {
@@ -66,7 +65,7 @@ func (b *bench) noteOf(ctx context.Context, roots, rounds int) (taken [][]float6
 		cpu = append(cpu, used/(after-before))
 		return took.Seconds(), err
 	}
-	for range 2 { // the first ones start what later ones find running
+	for range 2 { // discard the first rounds, which warm up the server
 		if _, err := ours(); err != nil {
 			return nil, nil, nil, err
 		}

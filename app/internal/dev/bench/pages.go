@@ -55,7 +55,7 @@ func rootList(ctx context.Context, b *bench) error {
 			}
 			return took * 1e3 / float64(roots), nil
 		}
-		if _, err := get(); err != nil { // clones
+		if _, err := get(); err != nil { // the first request clones the repository
 			return err
 		}
 		later, first = append(later, get), append(first, func() (float64, error) {

@@ -165,7 +165,7 @@ func (w *world) timeSmallPlan(ctx context.Context, branch string, wide int) (tim
 		if planned(other) {
 			err = errors.Join(err, fmt.Errorf("the wide plan of #%d ended before the note of %s", other.Number, branch))
 		}
-		err = errors.Join(err, other.Close(w.bob)) // which cancels its plan
+		err = errors.Join(err, other.Close(w.bob)) // closing a pull request cancels its plan
 	}
 	return took, errors.Join(err, w.rendered(ctx))
 }

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// planner is this program acting as terraform: it notes when it ran, and either
-// runs the real one or answers for it.
+// planner is this program acting as terraform. It logs when it ran, and either runs the real one or fakes its output.
 type planner struct{ real, log string }
 
 // The environment variables of the stand-in planner. Only plans get them, so only plans are counted.
@@ -110,7 +109,7 @@ func (p planner) answer(args []string) error {
 	return fmt.Errorf("terraform %s: the stand-in does not do that", args[0])
 }
 
-// init leaves what the driver looks for: where the state is kept.
+// init writes the file from which the driver learns where the state is kept.
 func (planner) init(args []string) error {
 	path := ""
 	for _, arg := range args {

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// postOffice stands between the forge and the server: it passes deliveries on,
-// or keeps those somebody wants to hand over at a time of their own.
+// postOffice relays webhooks from the forge to the server. It can hold some back, so that a benchmark chooses when they
+// arrive.
 type postOffice struct {
 	server *http.Server
 	to     string
 
 	mu   sync.Mutex
-	keep func(letter) bool // nil passes everything on
+	keep func(letter) bool // selects the webhooks to hold back; nil for none
 	kept []letter
 }
 
@@ -31,7 +31,7 @@ type letter struct {
 func (l letter) event() string { return l.header.Get("X-Github-Event") }
 func (l letter) guid() string  { return l.header.Get("X-Github-Delivery") }
 
-// again is the same letter as another delivery.
+// again returns a copy of the webhook under another delivery ID.
 func (l letter) again(guid string) letter {
 	l.header = l.header.Clone()
 	l.header.Set("X-Github-Delivery", guid)
@@ -80,17 +80,17 @@ func (p *postOffice) take(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// hold keeps what matches from now on; nil keeps nothing.
+// hold holds back the matching webhooks from now on; nil holds back none.
 func (p *postOffice) hold(keep func(letter) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.keep = keep
 }
 
-// all keeps every letter.
+// all matches every webhook.
 func all(letter) bool { return true }
 
-// fetch returns what was kept, oldest first.
+// fetch returns the webhooks that were held back, oldest first.
 func (p *postOffice) fetch() []letter {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -99,7 +99,7 @@ func (p *postOffice) fetch() []letter {
 	return kept
 }
 
-// release stops holding, and hands over what was kept.
+// release stops holding webhooks back, and delivers those that were.
 func (p *postOffice) release(ctx context.Context) error {
 	p.hold(nil)
 	for _, l := range p.fetch() {
@@ -110,7 +110,7 @@ func (p *postOffice) release(ctx context.Context) error {
 	return nil
 }
 
-// hand delivers a letter and returns how long its acknowledgement took.
+// hand delivers a webhook and returns how long its acknowledgement took.
 func (p *postOffice) hand(ctx context.Context, l letter) (time.Duration, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, p.to, bytes.NewReader(l.body))
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// raw is terraform by hand over the same roots, as many at a time as the
-// server's pool.
+// raw is the baseline: Terraform run directly on the same roots, with the same parallelism as the server.
 type raw struct {
 	terraform, dir string
 	roots          int

@@ -30,7 +30,7 @@ func repositoryPage(ctx context.Context, b *bench) error {
 			}
 			return took * 1e3, nil
 		}
-		if _, err := get(); err != nil { // clones
+		if _, err := get(); err != nil { // the first request clones the repository
 			return err
 		}
 		samples = append(samples, get)

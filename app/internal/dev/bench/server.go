@@ -18,8 +18,8 @@ import (
 	"syscall"
 	"time"
 
-	_ "github.com/jackc/pgx/v5/stdlib" // the same on PostgreSQL
-	_ "modernc.org/sqlite"             // reads what is left to do
+	_ "github.com/jackc/pgx/v5/stdlib" // the driver for leftQuery on PostgreSQL
+	_ "modernc.org/sqlite"             // the driver for leftQuery on SQLite
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
@@ -29,11 +29,11 @@ type server struct {
 	path                 []string // after systemPath
 	program, dir, listen string
 	database             string    // URL of PostgreSQL; empty for SQLite
-	reservation          io.Closer // of the port, until the benchmark exits
+	reservation          io.Closer // keeps the port reserved until the benchmark exits
 
 	cmd   *osexec.Cmd
 	ended chan struct{} // closed when the process is gone
-	exit  error         // how it ended; after ended
+	exit  error         // its exit error, valid once ended is closed
 	log   *os.File
 	db    *sql.DB
 }
@@ -210,8 +210,7 @@ func statusField(path, field string) (float64, error) {
 // patience is the longest wait for anything.
 const patience = 40 * time.Minute
 
-// await asks until done says so, as long as the server lives. What it waits for
-// is another process's business and shows in no other way.
+// await polls until done returns true, or the server exits. The server is another process, so polling is the only way.
 func (s *server) await(ctx context.Context, what string, done func() (bool, error)) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("not within %s", patience))
 	defer cancel()

@@ -46,7 +46,7 @@ func sharedPlan(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	// Nothing is applied, so both sides can name the same states and have the same files.
+	// Nothing is applied, so both measurements can name the same states and have the same files.
 	state, err := b.tempDir("states")
 	if err != nil {
 		return err
@@ -80,11 +80,11 @@ func sharedPlan(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// slowPlan is one side's plan of every root.
+// slowPlan is the result of planning every root with some number of replicas.
 type slowPlan struct {
 	seconds  float64
 	digest   string
-	replicas int // that planned a root
+	replicas int // how many planned at least one root
 }
 
 // planOn measures one plan on new replicas with a new database.

@@ -9,25 +9,25 @@ import (
 	"time"
 )
 
-// target is one server in a storm.
+// target is one server that gets a burst of webhooks.
 type target struct {
 	world *world
 	crowd *crowd
 
 	mu   sync.Mutex
 	took []float64 // seconds to each acknowledgement
-	err  error     // of the first delivery that got none
+	err  error     // the error of the first unacknowledged delivery
 }
 
-// storm hands rate pushes a second to each target, whatever the answers do.
-// The targets' crowds must have the same size.
+// storm sends rate pushes a second to each target, without waiting for responses. All targets must have the same number
+// of pull requests.
 func storm(ctx context.Context, rate int, targets ...*target) error {
 	ticker := time.NewTicker(time.Second / time.Duration(rate))
 	defer ticker.Stop()
 	var answered sync.WaitGroup
 	for i := range targets[0].crowd.pushes {
 		for j := range targets {
-			t := targets[(i+j)%len(targets)] // none is always first
+			t := targets[(i+j)%len(targets)] // rotate, so that no target is always first
 			for _, l := range t.crowd.pushes[i].letters() {
 				answered.Go(func() { t.deliver(ctx, l) })
 			}

@@ -111,7 +111,7 @@ func (f *fleet) lostWebhooks(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	if err := f.sweeps(ctx, 3); err != nil { // until those are no longer recent
+	if err := f.sweeps(ctx, 3); err != nil { // until those changes are no longer recent
 		return err
 	}
 	losses := f.losses(ctx, unchecked)
@@ -139,7 +139,7 @@ func flag01(ok bool) []float64 {
 	return counted(0)
 }
 
-// approveInClone runs the note's approve line on the command line.
+// approveInClone runs the note's approve command on the command line.
 func (f *fleet) approveInClone(ctx context.Context, pr *forgetest.Pull) error {
 	dir := filepath.Join(f.dir, "clone")
 	if err := os.Mkdir(dir, 0o700); err != nil {

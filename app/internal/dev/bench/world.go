@@ -32,8 +32,7 @@ type world struct {
 	firstStart time.Duration
 }
 
-// pool is how many planners the server may run at once, and how many the raw
-// runs beside it.
+// pool is how many Terraform processes the server may run at once. The baseline runs as many.
 const pool = 2
 
 // settings of a world.
@@ -302,7 +301,7 @@ func (w *world) configure(ctx context.Context, s settings) error {
 	}
 	for i, replica := range w.replicas() {
 		if s.replicaIn != "" {
-			s.planEnv[s.replicaIn] = replicaName(i) // config holds this map
+			s.planEnv[s.replicaIn] = replicaName(i) // the configuration shares this map
 		}
 		if err := replica.configure(config); err != nil {
 			return err
@@ -343,7 +342,7 @@ func (w *world) quiet(ctx context.Context) error {
 	})
 }
 
-// noted tells whether the plan of a head stands on the pull request.
+// noted reports whether the pull request's note has the plan of its head.
 func (w *world) noted(pr *forgetest.Pull) bool {
 	for _, c := range w.repo.Comments(pr.Number) {
 		if strings.HasPrefix(c.Body, "<!-- chant-pr:") {
@@ -353,7 +352,7 @@ func (w *world) noted(pr *forgetest.Pull) bool {
 	return false
 }
 
-// rendered is quiet, and also waits for the text plans, which would slow the next sample down.
+// rendered waits until the server is idle and has rendered the text plans, which would slow the next sample down.
 func (w *world) rendered(ctx context.Context) error {
 	if err := w.quiet(ctx); err != nil {
 		return err

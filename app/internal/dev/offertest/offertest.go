@@ -1,4 +1,5 @@
-// Package offertest has an apply that waits at each kind of gate, for the tests of everything that offers a line.
+// Package offertest has an apply that waits at each kind of gate, for the tests of everything that prints an approve
+// command.
 package offertest
 
 import (
@@ -34,7 +35,7 @@ const root, mainGate = "app", "pr-apply"
 type Waiting struct {
 	*applying.Apply
 
-	// Gate has the plan, and Line is the start of the line that approves it.
+	// Gate has the plan, and Line is the start of the command that approves it.
 	Gate applying.GatedPlan
 	Line string
 	// Own is the merge of pull request #2.
@@ -43,7 +44,7 @@ type Waiting struct {
 
 var folded = regexp.MustCompile(`(?s)<details.*?</details>`)
 
-// Check fails unless a text has the line, and names all of the plan outside its folded parts.
+// Check fails unless a text has the approve command, and lists all of Names outside its folded sections.
 func (w Waiting) Check(t *testing.T, surface, text string) {
 	t.Helper()
 	if !strings.Contains(text, w.Line) {

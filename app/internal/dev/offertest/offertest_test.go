@@ -19,7 +19,7 @@ func TestEveryKindOfGateHasACase(t *testing.T) {
 	for _, m := range regexp.MustCompile(`Kind = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
 		declared = append(declared, applygates.Kind(m[1]))
 	}
-	// The terminal's test has the gates of deployments.
+	// The gates of deployments are tested in app/cli.
 	if want := slices.Concat(Kinds, []applygates.Kind{applygates.Owners, applygates.Other}); !slices.Equal(declared, want) {
 		t.Errorf("the kinds of gates are %v, and offers are tested at %v", declared, want)
 	}

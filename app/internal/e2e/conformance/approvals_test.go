@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// approvals are where an approval can be written, and what of it counts.
+// approvals are the cases about where an approval can be written, and when it counts.
 func approvals() []conform {
 	return []conform{
 		{name: "a revocation takes an approval back for good", run: func(w *world) {
@@ -121,7 +121,7 @@ func approvals() []conform {
 	}
 }
 
-// approvers are who may approve, and for how long.
+// approvers are the cases about who may approve, and for how long.
 func approvers() []conform {
 	reviewed := policy{env: object{"requireReview": true}}
 	return []conform{
@@ -206,7 +206,7 @@ func approvers() []conform {
 		}},
 		{name: "a team that is named approves through its members alone", policy: policy{approvers: []string{"@acme/ops"}}, run: func(w *world) {
 			team := w.forge.Team("acme", "ops")
-			team.Add(w.carol, w.bot) // who asks has to be in it on Forgejo
+			team.Add(w.carol, w.bot) // Forgejo shows a team only to its members
 			team.Invite(w.alice)
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
@@ -247,7 +247,7 @@ func approvers() []conform {
 	}
 }
 
-// comments keeps comments from their usual fate.
+// comments returns a route that gives comment webhooks the fate f, such as being lost or delayed.
 func comments(f fate) func(post) fate {
 	return func(p post) fate {
 		if is[engine.CommandPosted](p) {
@@ -257,7 +257,7 @@ func comments(f fate) func(post) fate {
 	}
 }
 
-// never tells that no approval of a pull request is on the ledger.
+// never checks that the ledger has no approval of a pull request.
 func (w *world) never(pr *forgetest.Pull) {
 	w.t.Helper()
 	if n := w.approvals(opOf(pr)); n != 0 {
@@ -271,7 +271,7 @@ func (w *world) unapproved(pr *forgetest.Pull) {
 	w.eventually("the approval to be gone", func() bool { return !strings.Contains(w.note(pr), "Approved by") })
 }
 
-// waitsAtGreen merges a pull request and sees that nothing covers it.
+// waitsAtGreen merges a pull request, and checks that it waits for an approval.
 func (w *world) waitsAtGreen(pr *forgetest.Pull) {
 	w.t.Helper()
 	w.green(w.merges(pr, "merge"))
@@ -279,7 +279,7 @@ func (w *world) waitsAtGreen(pr *forgetest.Pull) {
 	w.holds("first")
 }
 
-// handled waits until comments written before were read: one more is answered.
+// handled waits until all earlier comments have been read, by posting one more and waiting for its reply.
 func (w *world) handled(pr *forgetest.Pull) {
 	w.t.Helper()
 	w.relay.route(w.repo.ID, always(arrives))

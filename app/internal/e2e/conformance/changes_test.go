@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// changes are pull requests in every state, and what moves under them.
+// changes are the cases about pull requests in every state, and about changes to their branches.
 func changes() []conform {
 	return []conform{
 		{name: "a draft waits until it is ready", run: func(w *world) {
@@ -132,7 +132,7 @@ func changes() []conform {
 	}
 }
 
-// inert tells that nothing of what a stranger wrote is markup or a command.
+// inert checks that nothing a stranger wrote acts as markup or a command in the note.
 func (w *world) inert(note string) {
 	w.t.Helper()
 	fenced, folds := false, 0

@@ -149,7 +149,7 @@ func (w *world) unrelated() *forgetest.Pull {
 
 var quotedCommand = regexp.MustCompile("`(chant approve [^`]+)`")
 
-// lineOfPush gets the approve line of a direct push as its status says.
+// lineOfPush gets the approve command for a direct push, by following the advice in its status.
 func (w *world) lineOfPush(pr *forgetest.Pull, sha string) string {
 	w.t.Helper()
 	w.green(sha)

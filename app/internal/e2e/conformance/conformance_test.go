@@ -16,8 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// conform is one case. It runs on every forge but those that lack what it is
-// about, each for a reason.
+// conform is one case. It runs on every forge, except those that lack its feature and say why.
 type conform struct {
 	name    string
 	lacking lacking
@@ -36,7 +35,7 @@ type conform struct {
 // lacking says why a case does not exist on a forge.
 type lacking map[engine.ForgeKind]string
 
-// cases are all of them, in the order they are printed.
+// cases returns all cases, in the order in which they are printed.
 func cases() []conform {
 	return slices.Concat(journeys(), approvals(), lateComments(), approvers(), accounts(), claims(), githubAPI(), sweeps(), changes(), writes(), deliveries(), doors(), greens(), mergeCases(), numbers(), stacks(), privateModules())
 }
@@ -162,7 +161,7 @@ func (r *results) print(all []conform) {
 	ran := 0
 	for _, c := range all {
 		if r.of[c.name] == nil {
-			continue // not asked for
+			continue // the case was not selected for this run
 		}
 		ran++
 		fmt.Fprintf(&table, "\n%-*s", width, c.name)

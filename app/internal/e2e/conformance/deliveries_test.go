@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// deliveries are what can become of one on its way.
+// deliveries are the cases about what can happen to a webhook on its way.
 func deliveries() []conform {
 	return []conform{
 		{name: "every delivery doubled comes to the same", soak: true, run: func(w *world) {
@@ -107,7 +107,7 @@ func deliveries() []conform {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
 			c := w.says(w.alice, pr, "chant approve")
-			w.answered(pr, c, "chant approve "+opOf(pr)) // a command, in our own words
+			w.answered(pr, c, "chant approve "+opOf(pr)) // chant's own reply contains a command
 			w.handled(pr)
 			w.never(pr)
 			for _, n := range w.repo.Comments(pr.Number) {

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// with gives a delivery with other header fields, where f says so.
+// with returns a copy of a delivery, with its header values rewritten by f.
 func (p post) with(f func(name, value string) string) post {
 	header := http.Header{}
 	for name := range p.header {
@@ -24,12 +24,12 @@ func (p post) with(f func(name, value string) string) post {
 	return p
 }
 
-// proves tells the fields that prove who sent a delivery.
+// proves reports whether a header authenticates a delivery.
 func proves(name string) bool {
 	return strings.Contains(name, "Signature") || name == "X-Gitlab-Token"
 }
 
-// renamed gives a delivery under another id.
+// renamed returns a copy of a delivery with another ID.
 func renamed(p post, id string) post {
 	return p.with(func(name, value string) string {
 		if strings.HasSuffix(name, "-Delivery") || name == "Idempotency-Key" {
@@ -39,7 +39,7 @@ func renamed(p post, id string) post {
 	})
 }
 
-// signed gives a body of ours as the forge would have sent it.
+// signed returns a delivery with another body, signed as the forge would.
 func (h *host) signed(p post, body string) post {
 	mac := hmac.New(sha256.New, []byte(h.secret))
 	mac.Write([]byte(body))
@@ -56,7 +56,7 @@ func (h *host) signed(p post, body string) post {
 	})
 }
 
-// sample is a delivery of the case's repository that was taken.
+// sample returns a delivery of the case's repository that the server accepted.
 func (w *world) sample() post {
 	w.t.Helper()
 	must(w.repo.Commit("sample", map[string]string{"x": "1"}, w.bob))(w.t)
@@ -78,7 +78,7 @@ func (w *world) refused(url string, p post, status int, reason string) {
 	}
 }
 
-// doors are what a stranger or a slip brings to an endpoint.
+// doors are the cases about forged or misdirected requests to a webhook endpoint.
 func doors() []conform {
 	return []conform{
 		{name: "a wrong signature or token is refused", run: func(w *world) {

@@ -37,7 +37,7 @@ func newPipeline(t *testing.T, d dialect, s setup, env object) pipeline {
 	s.repositories = []string{"acme/infra"}
 	w := newWorld(t, h, newServer(t, h, s), "acme/infra", policy{env: env})
 	p := pipeline{world: w, token: h.token, planner: filepath.Join(w.dir, "terraform")}
-	if d.kind != engine.GitLab { // which needs the server's account
+	if d.kind != engine.GitLab { // on GitLab, jobs need the server's account
 		account := h.forge.User("jobs")
 		w.repo.SetPermission(account, "admin")
 		p.token = h.forge.Token(account)
@@ -150,8 +150,8 @@ func (p pipeline) approvedMerge() {
 	p.applied(pr, "second")
 }
 
-// waitingMerge is approved at the green gate: on the ledger after the job has ended, or by a
-// comment before that.
+// waitingMerge merges without an approval, and approves at the apply's gate: on the ledger after the job has ended, or
+// by a comment before that.
 func (p pipeline) waitingMerge() (*forgetest.Pull, string) {
 	pr := p.propose("third")
 	sha := p.merges(pr, "squash")

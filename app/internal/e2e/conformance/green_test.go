@@ -11,8 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// waits tells that a merge is not green: it is said, no tag is there, and
-// nothing was applied.
+// waits checks that a merge is not green: its status says so, it has no tag, and nothing was applied.
 func (w *world) waits(pr *forgetest.Pull, sha string) {
 	w.t.Helper()
 	w.answered(pr, w.says(w.alice, pr, "chant apply"), "not green")
@@ -30,7 +29,7 @@ func (w *world) land() (*forgetest.Pull, string) {
 	return pr, w.merges(pr, "merge")
 }
 
-// greens are what CI says, in the words of each forge.
+// greens are the cases about how each forge reports CI results.
 func greens() []conform {
 	return slices.Concat(checkOrigins(), rejectedPushes(), []conform{
 		{name: "a commit without its required check is not green", soak: true, run: func(w *world) {
@@ -122,8 +121,7 @@ func greens() []conform {
 	})
 }
 
-// queue puts a pull request into the forge's merge queue and gives the head that
-// is tried.
+// queue puts a pull request into the forge's merge queue and returns the queue's commit.
 func (w *world) queue(pr *forgetest.Pull) string {
 	w.t.Helper()
 	if w.kind == engine.GitHub {

@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/webhooks/gitlab"
 )
 
-// dialect is one way a forge speaks.
+// dialect is one kind of fake forge.
 type dialect struct {
 	kind  engine.ForgeKind
 	start func(forgetest.Options) (*forgetest.Forge, error)
@@ -39,7 +39,7 @@ type host struct {
 	forge  *forgetest.Forge
 	app    *forgetest.App // nil where there are no apps
 	bot    *forgetest.User
-	token  string // "" where the app is who we are
+	token  string // "" if chant acts as an app
 	secret string // of the webhook
 
 	installations []*forgetest.Installation // on acme and other

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Two servers of one kind give out the same numbers for repositories, pull
-// requests and comments. What is known of one says nothing of the other.
+// Two forges of one kind use the same IDs for repositories, pull requests and comments. The server must not mix them
+// up.
 func TestTwoHostsOfOneKindAreKeptApart(t *testing.T) {
 	t.Parallel()
 	for _, d := range dialectsOfLevel() {

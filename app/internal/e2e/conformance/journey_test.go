@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// journeys are the loop as it is meant to go, in each of its ways.
+// journeys are the cases in which a pull request goes from plan to apply without a fault.
 func journeys() []conform {
 	return slices.Concat([]conform{
 		{name: "a comment approves, a merge commit lands, and terraform applies it once it is green", soak: true, policy: policy{real: true}, run: func(w *world) {
@@ -53,7 +53,7 @@ func journeys() []conform {
 			w.green(sha)
 			w.awaitTag("green", sha)
 			head := pr.Head()
-			if w.kind == engine.GitLab { // there the head itself is rebased
+			if w.kind == engine.GitLab { // GitLab rebases the head itself
 				head = sha
 			}
 			w.status(head, "chant/apply", "success", "applied")

@@ -94,7 +94,7 @@ func lateComments() []conform {
 	}
 }
 
-// saysUnheard comments as alice, and holds back the webhook. What follows is later by the forge's clock.
+// saysUnheard comments as alice, and holds back the webhook. Later events have later times on the forge's clock.
 func (w *world) saysUnheard(pr *forgetest.Pull, body string) forgetest.Comment {
 	w.t.Helper()
 	w.relay.route(w.repo.ID, comments(late))

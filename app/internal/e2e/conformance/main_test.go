@@ -27,8 +27,8 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if !given { // most of a case is waiting for others
-		_ = flag.Set("test.parallel", "8") // it is a number
+	if !given { // cases mostly wait, so run more in parallel
+		_ = flag.Set("test.parallel", "8") // cannot fail for a number
 	}
 	os.Exit(m.Run())
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// mostReads is what a settle that changes nothing may ask of a forge.
+// mostReads is how many requests to the forge a reconciliation may make if nothing has changed.
 const mostReads = 3
 
-// numbers are what is counted, each with a forge of its own.
+// numbers are the cases that count requests, each with a forge of its own.
 func numbers() []conform {
 	return []conform{
 		{name: "a settle that changes nothing writes nothing and reads 3 times at most", alone: &setup{}, run: func(w *world) {
@@ -39,8 +39,7 @@ func numbers() []conform {
 	}
 }
 
-// settledQuietly has a pull request settled though nothing changed, and gives what
-// was read of the forge for it, each request.
+// settledQuietly has an unchanged pull request reconciled, and returns the requests that this made to the forge.
 func (w *world) settledQuietly() []string {
 	w.t.Helper()
 	var opened post
@@ -49,7 +48,7 @@ func (w *world) settledQuietly() []string {
 			opened = p
 		}
 	}
-	for range 2 { // the first fills what is kept
+	for range 2 { // the first round fills the caches
 		w.idle()
 		w.forge.ResetCounts()
 		settled := w.jobs("settle")

@@ -20,18 +20,18 @@ import (
 	"github.com/chant-bot/chant/webhooks"
 )
 
-// relay stands between a forge and the server. It decodes every delivery as the
-// server does, and does to those of a repository what its case says.
+// relay passes webhooks from a forge to the server. It decodes each as the server does, and loses, repeats or delays it
+// as the case of its repository says.
 type relay struct {
 	decoder webhooks.Decoder
 	server  *httptest.Server
 
 	mu       sync.Mutex
 	target   string
-	routes   map[int64]func(post) fate // by repository; what none is for is lost
-	setup    map[string]bool           // commits that a case begins with, whose push is lost
+	routes   map[int64]func(post) fate // by repository; deliveries without a route are lost
+	setup    map[string]bool           // the first commit of each case, whose push webhook is dropped
 	kept     map[int64][]post
-	sent     map[int64][]post // by repository, what was handed on
+	sent     map[int64][]post // the deliveries that were passed on, by repository
 	problems []string
 	events   map[string]int // what was decoded, by its Go type
 }
@@ -51,7 +51,7 @@ const (
 	arrives fate = iota
 	twice
 	lost
-	late // until the case sends it
+	late // held until the case sends it
 )
 
 func newRelay(t testing.TB, d webhooks.Decoder) *relay {
@@ -64,7 +64,7 @@ func newRelay(t testing.TB, d webhooks.Decoder) *relay {
 	return r
 }
 
-// begin lets a repository's deliveries through, but for the push it was made with.
+// begin lets a repository's deliveries through, except for the push of its first commit.
 func (r *relay) begin(repo int64, commit string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,7 +102,7 @@ func (r *relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	_, _ = io.WriteString(w, answer)
 }
 
-// read decodes a delivery. None may be strange to its decoder.
+// read decodes a delivery. Every delivery must be decodable.
 func (r *relay) read(p post) post {
 	var names struct {
 		Project    struct{ ID int64 }
@@ -137,7 +137,7 @@ func (r *relay) fateOf(p post) fate {
 	case p.repo == 0:
 		return arrives
 	case decide == nil || r.setup[pushed.After]:
-		return lost // its case is setting it up, or is over
+		return lost // its case is still setting up the repository, or is over
 	}
 	return decide(p)
 }
@@ -167,8 +167,7 @@ func deliver(ctx context.Context, url string, p post) (status int, answer string
 	return resp.StatusCode, string(text)
 }
 
-// understood tells that every delivery of every case was decoded, and is one we
-// use or leave for a reason.
+// understood checks that every delivery was decoded, and is either used or ignored for a reason.
 func (r *relay) understood(t *testing.T) {
 	t.Helper()
 	r.mu.Lock()
@@ -179,10 +178,10 @@ func (r *relay) understood(t *testing.T) {
 	t.Logf("decoded: %v", r.events)
 }
 
-// always is one fate for all.
+// always returns a route that gives every delivery the same fate.
 func always(f fate) func(post) fate { return func(post) fate { return f } }
 
-// take gives what was kept back of a repository.
+// take returns the deliveries of a repository that were held back.
 func (r *relay) take(repo int64) []post {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,21 +190,21 @@ func (r *relay) take(repo int64) []post {
 	return kept
 }
 
-// handed gives what the server got of a repository, oldest first.
+// handed returns the deliveries of a repository that the server got, oldest first.
 func (r *relay) handed(repo int64) []post {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.sent[repo])
 }
 
-// is tells the deliveries that decode to one kind of event.
+// is reports whether a delivery decodes to the event type E.
 func is[E engine.Event](p post) bool {
 	_, ok := p.event.(E)
 	return ok
 }
 
-// release sends what was kept back of the case's repository, oldest first, once
-// all that the forge had to tell has come.
+// release sends the held deliveries of the case's repository, oldest first, once the forge has sent all of its
+// webhooks.
 func (w *world) release() {
 	w.t.Helper()
 	w.quiet()

@@ -29,7 +29,7 @@ func (w *world) sweep() {
 	w.succeeds(w.watcher(w.host).Sweep(w.ctx))
 }
 
-// shown is what people see, for failures.
+// shown returns what users see, for failure messages.
 func (w *world) shown() string {
 	var b strings.Builder
 	shas := []string{}
@@ -62,8 +62,7 @@ func (w *world) status(sha, name, state, text string) {
 	}
 }
 
-// begins makes a commit that changes nothing the one applied last, so that what
-// comes is measured from it.
+// begins applies a commit that changes nothing, so that later changes are compared with it.
 func (w *world) begins() {
 	w.t.Helper()
 	sha := must(w.repo.Commit("main", map[string]string{"README.md": "One root.\n"}, w.alice))(w.t)
@@ -123,7 +122,7 @@ func (w *world) allAnswers(pr *forgetest.Pull) string {
 // jobs counts the jobs of a kind that ended well for the case's repository.
 func (w *world) jobs(kind string) int { return must(w.watch.Completed(w.ctx, kind))(w.t) }
 
-// plans counts the plans that were made. A job that found one made none.
+// plans counts the plans that were made. A job that found an existing one does not count.
 func (w *world) plans() int {
 	return strings.Count(w.log(), " msg=plan ") - strings.Count(w.log(), "=superseded")
 }

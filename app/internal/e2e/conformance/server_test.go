@@ -85,8 +85,8 @@ func (s *server) connect(t testing.TB, h *host, endpoint string) {
 	h.deliver(r.server.URL)
 }
 
-// configure writes chant.yaml; JSON is YAML. The server is connected to forges of
-// the other kinds too, which nobody listens at.
+// configure writes chant.yaml; JSON is YAML. The server is connected to forges of the other kinds too, at addresses
+// where nothing listens.
 func (s *server) configure(t testing.TB, h *host, more setup) string {
 	t.Helper()
 	state := filepath.Join(s.dir, "state")
@@ -142,7 +142,7 @@ func (s *server) about(names ...string) string {
 	return out.String()
 }
 
-// merged is one object over another.
+// merged returns the fields of under, overridden by those of over.
 func merged(under, over map[string]any) map[string]any {
 	out := maps.Clone(under)
 	maps.Copy(out, over)

@@ -54,9 +54,9 @@ func sweeps() []conform {
 		{name: "a low API budget pauses the sweep and serves commands", lacking: unmetered, alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			w.line(pr, opOf(pr))
-			w.sweep() // the first settle of a branch lists the pull requests too
+			w.sweep() // a branch's first reconciliation lists the pull requests too
 			w.forge.SetBudget(100)
-			w.sweep() // shows the server its budget
+			w.sweep() // lets the server see its remaining rate limit
 			w.sweep()
 			w.eventually("the sweep to pause", func() bool { return w.about("sweep paused") != "" })
 			w.forge.ResetCounts()
@@ -66,7 +66,7 @@ func sweeps() []conform {
 				w.t.Errorf("the sweep listed the pull requests %d times", n)
 			}
 			w.forge.Pass(time.Hour)
-			w.handled(pr) // shows the server the new time
+			w.handled(pr) // lets the server see the new time
 			w.sweep()
 			w.eventually("the sweep to resume", func() bool { return w.listings() > 0 })
 		}},

@@ -31,7 +31,7 @@ type world struct {
 	watch  *servertest.Server
 	repo   *forgetest.Repo
 	served string // what the repository was called at first
-	state  string // file of the root
+	state  string // the root's state file
 	hints  int
 	// alice administers and reviews; bob and carol write; mallory may read.
 	alice, bob, carol, mallory *forgetest.User
@@ -46,7 +46,7 @@ type policy struct {
 	env, plan object
 	identity  object
 	approvers []string // logins, and @org/team
-	real      bool     // terraform plans
+	real      bool     // use the real Terraform
 	public    bool
 }
 
@@ -130,7 +130,7 @@ const mainTF = "roots/app/main.tf"
 
 // root is the one root, holding a value.
 func root(value string) string {
-	quoted, _ := json.Marshal(value) // a string always does
+	quoted, _ := json.Marshal(value) // a string always marshals
 	return "terraform {\n  backend \"local\" {}\n}\n\nresource \"terraform_data\" \"service\" {\n  input = " + string(quoted) + "\n}\n"
 }
 
@@ -152,7 +152,7 @@ func (w *world) planned(pr *forgetest.Pull) {
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
-// line waits for the note to hold a line that approves at op.
+// line waits until the note has an approve command for op, such as pr-1, and returns it.
 func (w *world) line(pr *forgetest.Pull, op string) string {
 	w.t.Helper()
 	line := ""
@@ -214,9 +214,8 @@ func (w *world) green(sha string) {
 	w.check(sha, "completed", "success")
 }
 
-// hint makes the server look at the branches again where nothing tells of what
-// CI said or a reviewer took back: Forgejo 11 sends neither. What would look
-// there is the sweep; a tag that somebody pushes comes sooner.
+// hint pushes a tag on Forgejo, so that the server reads the branches again without waiting for the sweep. Forgejo 11
+// sends no webhook for a CI result or a dismissed review.
 func (w *world) hint() {
 	w.t.Helper()
 	if w.kind != engine.Forgejo {
@@ -229,7 +228,7 @@ func (w *world) hint() {
 	}
 }
 
-// look makes the server look at a pull request again, where nothing tells it.
+// look makes the server read a pull request again, after a change that has no webhook.
 func (w *world) look(pr *forgetest.Pull) {
 	if w.kind == engine.Forgejo {
 		w.hints++
@@ -255,7 +254,7 @@ func (w *world) applied(pr *forgetest.Pull, value string) {
 	w.holds(value)
 }
 
-// holds compares what the root's state holds.
+// holds checks the value in the root's state.
 func (w *world) holds(value string) {
 	w.t.Helper()
 	data, held := must(os.ReadFile(w.state))(w.t), ""
@@ -284,7 +283,7 @@ func written(data []byte) string {
 	return state.Resources[0].Instances[0].Attributes.Input.Value
 }
 
-// quiet waits until the forge has told all it had to tell.
+// quiet waits until the forge has sent all its webhooks.
 func (w *world) quiet() {
 	w.t.Helper()
 	if err := w.forge.Quiesce(w.ctx); err != nil {

@@ -37,7 +37,7 @@ func (w *world) reading(number int) forgetest.Match {
 	return w.api("GET", fmt.Sprintf("/pulls/%d", number))
 }
 
-// once tells that nothing was said twice: no status and no note.
+// once checks that no status and no note was posted twice.
 func (w *world) once(pr *forgetest.Pull) {
 	w.t.Helper()
 	said := map[string]int{}
@@ -53,7 +53,7 @@ func (w *world) once(pr *forgetest.Pull) {
 	}
 }
 
-// writes are what goes wrong between the server and its forge.
+// writes are the cases in which the server's requests to the forge fail.
 func writes() []conform {
 	return []conform{
 		{name: "a status whose answer was lost is not set twice", run: func(w *world) {

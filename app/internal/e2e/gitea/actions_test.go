@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 )
 
-// notActions are the starts of the only steps that do not count. Each excuses one step.
+// notActions has the prefixes of the steps that do not count as user actions. Each entry excuses one step.
 var notActions = []string{
 	// Filling in the two setup pages. Submitting each is an action.
 	"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token",
@@ -27,8 +27,8 @@ var notActions = []string{
 	"following form button.primary", "following #authorize-app", "opening ", "opening ",
 }
 
-// watch records every shell command, browser input and HTTP request that changes something. It returns
-// a function that lists those that no start in excused matches. It must be the only test of its process.
+// watch records every shell command, browser input and HTTP request that changes something. It returns a function that
+// lists those that match no prefix in excused. It must be the only test of its process.
 func watch(t *testing.T, history string, b *browsertest.Browser) (actions func(excused []string) []string) {
 	t.Helper()
 	if err := os.Truncate(history, 0); err != nil {

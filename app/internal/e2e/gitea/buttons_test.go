@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 )
 
-// copyLine returns what the copy button puts on the clipboard, which must be the note's line for a green commit.
+// copyLine returns what the copy button puts on the clipboard, which must be the note's approve command for a green
+// commit.
 func (u pagesUser) copyLine(p pull, sha string) string {
 	u.t.Helper()
 	// Otherwise the button shows "Copied" for two seconds only.

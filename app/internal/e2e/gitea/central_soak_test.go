@@ -90,7 +90,7 @@ func TestNoRepositoryEscapesACentralQuorum(t *testing.T) {
 	lax.needsASecond("first")
 	renaming.needsASecond("first")
 
-	// Two people approve a quorum of 0 and another gate.
+	// Two people approve a change to the declaration that sets minApprovals to 0 and names another gate.
 	weaker := plain.use().propose("weaker", "Weaken", declaration(`"name": "prod", "minApprovals": 0, "gate": "other"`))
 	w.reviews("alice", weaker, "")
 	w.reviews("ci", weaker, "")

@@ -18,8 +18,8 @@ import (
 
 var manyRootCount = flag.Int("roots", 10, "roots in the larger repository of the benchmark")
 
-// BenchmarkNoteAfterDelivery measures from the delivery of a pull request to the end of the request
-// that writes its note, beside what init, plan and show take by hand.
+// BenchmarkNoteAfterDelivery times a pull request from its webhook until its note is written. The baseline is
+// Terraform's init, plan and show, run directly.
 func BenchmarkNoteAfterDelivery(b *testing.B) {
 	for _, roots := range []int{1, *manyRootCount} {
 		b.Run(fmt.Sprintf("roots=%d", roots), func(b *testing.B) {

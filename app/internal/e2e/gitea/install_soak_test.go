@@ -25,7 +25,7 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 		return
 	}
 	testenv.Isolation(t, "landlock")
-	w := &world{t: t, org: "acme", env: "prod", Server: gitea.Get(t, "alice", "bob")} // this process has its own
+	w := &world{t: t, org: "acme", env: "prod", Server: gitea.Get(t, "alice", "bob")} // this process starts its own Gitea
 	w.create(map[string]string{"alice": "write", "bob": "write"})
 	w.commit("alice", "main", map[string]string{"network/main.tf": networkRoot})
 	m, aws, b := newMachine(t), startCloud(t), browsertest.Start(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
-// The number of a repository stays, and with it all that is known of it.
+// A repository keeps its ID through a rename, and so keeps everything that is stored about it.
 func TestARepositoryIsRenamedBetweenMergeAndGreen(t *testing.T) {
 	t.Parallel()
 	w := newJourney(t)

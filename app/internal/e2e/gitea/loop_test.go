@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// pool is how many planners the server may run at once, and how many the raw
-// commands beside it.
+// pool is how many Terraform processes the server may run at once. The baseline runs as many.
 const pool = 2
 
 // status checks the newest status of a commit under a context.
@@ -42,7 +41,7 @@ func (w *world) comments(p pull) (all []comment) {
 	return all
 }
 
-// note is what stands on a pull request about its plan; there is at most one.
+// note returns the comment with a pull request's plan. There is at most one.
 func (w *world) note(p pull) comment {
 	w.t.Helper()
 	var notes []comment
@@ -70,7 +69,7 @@ func (w *world) noted(p pull, text string) {
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
-// line returns the note's line that approves at an op.
+// line returns the note's approve command for an op, such as pr-1.
 func (w *world) line(p pull, op string) string {
 	w.t.Helper()
 	note := w.note(p).Body

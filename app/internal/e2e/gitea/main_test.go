@@ -1,10 +1,9 @@
 //go:build e2e || soak
 
-// Package gitea_test plays the loop on a real Gitea: its webhooks reach a whole
-// server in this process, real terraform plans and applies, several people act
-// with tokens of their own, and what the server tells is read back through
-// Gitea's API and on its pages. What every forge has in common is proved by
-// app/internal/e2e/conformance; here stands what only a real forge can say.
+// Package gitea_test runs pull requests from plan to apply on a real Gitea. Its webhooks reach a server in this
+// process, real Terraform plans and applies, and several users act with their own tokens. Results are read through
+// Gitea's API and pages. app/internal/e2e/conformance tests what all forges share; this package has only what needs a
+// real forge.
 package gitea_test
 
 import (

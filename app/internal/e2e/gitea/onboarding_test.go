@@ -69,7 +69,7 @@ func TestOnboardingTakesSixActionsAndThenThree(t *testing.T) {
 		return
 	}
 	testenv.Isolation(t, "landlock")
-	w := &world{t: t, org: "acme", env: "prod", Server: gitea.Get(t, "alice", "bob")} // this process has its own
+	w := &world{t: t, org: "acme", env: "prod", Server: gitea.Get(t, "alice", "bob")} // this process starts its own Gitea
 	w.create(map[string]string{"alice": "admin", "bob": "write"})
 	m := newMachine(t)
 	m.env = []string{"CHANT_WRITABLE_PATHS=" + filepath.Join(m.home, "states")}

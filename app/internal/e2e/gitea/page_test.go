@@ -31,7 +31,7 @@ func TestANoteOnItsPageShowsItsDiffAndNoMarkupOfOthers(t *testing.T) {
 	if !found {
 		w.t.Fatalf("the note is not on its page: %s", dom)
 	}
-	note, _, _ = strings.Cut(note, `class="raw-content`) // what its author would edit
+	note, _, _ = strings.Cut(note, `class="raw-content`) // drop the note's Markdown source
 	open, _, _ := strings.Cut(note, "<details><summary>")
 	if _, diff, _ := strings.Cut(open, "language-diff"); !strings.Contains(diff, "+ terraform_data.hostile") || !strings.Contains(open, "<code>app</code>") {
 		w.t.Errorf("the note's diff is not unfolded on its page: %s", note)
@@ -39,7 +39,7 @@ func TestANoteOnItsPageShowsItsDiffAndNoMarkupOfOthers(t *testing.T) {
 	if seen := html.UnescapeString(tags.ReplaceAllString(note, "")); !strings.Contains(seen, hostile) {
 		w.t.Errorf("the key of the resource is not on the page as it is: %s", seen)
 	}
-	for _, element := range []string{`<img src="x"`, `<script id="y"`} { // in a text there are no quotes
+	for _, element := range []string{`<img src="x"`, `<script id="y"`} { // in escaped text, these quotes would be entities
 		if strings.Contains(dom, element) {
 			w.t.Errorf("hostile text became %s", element)
 		}

@@ -34,8 +34,7 @@ type delivery struct {
 	body   []byte
 }
 
-// newRelay makes one for the API of a Gitea; where the server listens is not known
-// yet.
+// newRelay returns a relay for a Gitea. The server's address is set later.
 func newRelay(t testing.TB, gitea string) *relay {
 	t.Helper()
 	r := &relay{}
@@ -59,9 +58,8 @@ func newRelay(t testing.TB, gitea string) *relay {
 	return r
 }
 
-// noScript stands in for Gitea's scripts, which its Go module does not hold: a
-// page without them says so in a dialog, for which a browser without a window
-// waits.
+// noScript replaces Gitea's scripts, which its Go module lacks. Without them a page opens a dialog, which blocks a
+// headless browser.
 func noScript(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/javascript")
 }

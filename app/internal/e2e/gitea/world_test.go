@@ -50,8 +50,8 @@ const hookSecret = "the webhook secret of a journey"
 
 var organisations atomic.Int64
 
-// newWorld makes a repository of some files, with people, a CI and the webhook
-// that docs/getting-started/install-forgejo.md asks for. Below dir/state the roots keep theirs.
+// newWorld makes a repository of some files, with people, a CI and the webhook that
+// docs/getting-started/install-forgejo.md asks for. The roots keep their states below dir/state.
 func newWorld(t testing.TB, dir string, files map[string]string) *world {
 	t.Helper()
 	w := &world{t: t, dir: dir, org: fmt.Sprint("acme", organisations.Add(1)), env: "prod", stop: func() {}}
@@ -78,8 +78,7 @@ func (w *world) create(permissions map[string]string) {
 	}
 }
 
-// hook makes the webhook, and looks for each event in what was made: Gitea leaves
-// out one it does not know without a word, and adds what a coarse one stands for.
+// hook creates the webhook and checks its events, because Gitea silently drops unknown ones and expands broad ones.
 func (w *world) hook() {
 	w.t.Helper()
 	events := []string{

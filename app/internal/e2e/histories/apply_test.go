@@ -76,7 +76,7 @@ func (w *world) apply(s step) *fault {
 	}
 	w.observe(&o, o.exit)
 	for _, root := range s.env.roots() {
-		if !w.drifted[root] && !w.main.disables(root) { // no job has to plan those
+		if !w.drifted[root] && !w.main.disables(root) { // a job need not plan drifted or disabled roots
 			o.left[root] = w.plan(w.main, root)
 		}
 	}
@@ -132,7 +132,8 @@ func (w *world) applyOld() *fault {
 	return nil
 }
 
-// missingLine requires a line for all waiting roots and one for each. A round, or a single root, has one line.
+// missingLine requires an approve command for all waiting roots, and one for each. A round, or a single root, has only
+// one.
 func missingLine(all *offer, alone map[string]*offer) *fault {
 	switch {
 	case all == nil && len(alone) > 0:
@@ -198,9 +199,8 @@ func (w *world) finish(separately bool) *fault {
 	return nil
 }
 
-// complete does what chant asks for until an apply is complete. That may take a retry after a
-// failure or a cancel, and an approval for the commit and for each root. If separately is set,
-// it prefers the lines of single roots.
+// complete does what chant asks for until an apply is complete. That may take a retry after a failure or a cancel, and
+// an approval for the commit and for each root. If separately is set, it prefers the approve commands of single roots.
 func (w *world) complete(e env, separately bool) *fault {
 	p, tries := &w.pipelines[e], len(baseRoots)+3
 	if w.judge.byRoot {
@@ -215,7 +215,7 @@ func (w *world) complete(e env, separately bool) *fault {
 		if p.exit == 0 {
 			return nil
 		}
-		// A job that found only an ineligible approval does not repeat the line.
+		// A job that found only an ineligible approval does not print the approve command again.
 		justPrinted, lines := p.settled, []*offer{p.waiting}
 		if separately && len(p.alone) > 0 {
 			lines = nil

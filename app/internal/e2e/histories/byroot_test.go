@@ -11,12 +11,13 @@ import (
 // upstream gives the root whose state another one reads.
 var upstream = map[string]string{"app": "net"}
 
-// rootHistory is what the judge needs only if roots advance separately. Its times are the judge's.
+// rootHistory has the facts that matter only if roots apply separately. Its times are ticks of the judge's logical
+// clock.
 type rootHistory struct {
 	edits     map[string][]int // when the inputs of a root changed on main
 	failed    map[string]int   // when its apply failed
 	behind    set              // the roots that their last job left with work to do
-	current   map[string]int   // when it last had none
+	current   map[string]int   // when each root last had no work to do
 	revokedAt int
 }
 
@@ -30,7 +31,7 @@ func (j *judge) edit(roots ...string) {
 	}
 }
 
-// separately judges the promises that roots have only if they advance separately.
+// separately checks the guarantees that hold only if roots apply separately.
 func (j *judge) separately(o outcome) *fault {
 	if j.failed == nil {
 		j.failed, j.current = map[string]int{}, map[string]int{}
@@ -62,7 +63,7 @@ func (j *judge) separately(o outcome) *fault {
 	return nil
 }
 
-// isAwaited reports whether a plan at an apply's gate has a root or a check that the last job left behind.
+// isAwaited reports whether a plan at an apply's gate has a root or a check that the last job did not finish.
 func (j *judge) isAwaited(s showing) bool {
 	if s.pull != nil || s.path != greenApply {
 		return false
@@ -92,8 +93,8 @@ func isFree(o outcome, root string) bool {
 	return len(o.left[above]) == 0 && !slices.Contains(o.tried, above)
 }
 
-// isApproved reports whether the newest approval of a root is certain to be enough. It shows exactly
-// what is left to do, and nothing has happened since that chant could hold against it.
+// isApproved reports whether the newest approval of a root is certain to be enough. Its plan must show exactly what is
+// left to do, and nothing may have happened since that could invalidate it.
 func (j *judge) isApproved(o outcome, root string) bool {
 	for _, a := range slices.Backward(j.approvals) {
 		planned, shown := a.plans[root]

@@ -29,7 +29,7 @@ func (e env) roots() []string {
 	return slices.DeleteFunc(slices.Clone(roots), func(root string) bool { return envOf(root) != e })
 }
 
-// These knobs are settings of the declaration. All but approvers are on or off.
+// These are the settings of the declaration that histories change. All but approvers are on or off.
 const (
 	staged        = "staged"    // there are dev and staging, and prod has web
 	unordered     = "unordered" // prod has no "after"
@@ -42,7 +42,8 @@ const (
 	withoutNet    = "withoutNet"
 )
 
-// approverLists start with anyone. All have the outsider, so that every history can finish.
+// approverLists are the values of the setting approvers. The first allows anyone. All include the outsider, so that
+// every history can finish.
 var approverLists = [][]string{nil, {outsider, "bob"}, {outsider, "bob", "alice"}, {outsider, "carol"}}
 
 func isOnList(version int, who string) bool {
@@ -75,7 +76,7 @@ func (t tree) envs() []env {
 	return envs[:]
 }
 
-// newNames are those of the roots that a knob ROOTRenamed renames.
+// newNames has the new name of each root that a history can rename, with a setting such as dbRenamed.
 var newNames = map[string]string{"db": "database", "canary": "pilot"}
 
 // nameOf returns what the declaration calls a root.

@@ -41,7 +41,7 @@ type world struct {
 	pipelines  [len(envs)]pipeline
 }
 
-// A pipeline has what the apply jobs of one environment have left.
+// A pipeline is the state that the apply jobs of one environment have left.
 type pipeline struct {
 	greens  []string          // their commits, oldest first
 	applied tree              // the commit of the last one that succeeded
@@ -65,7 +65,8 @@ type pull struct {
 	base, head tree
 }
 
-// play returns the first fault of a history, or nil, its second approvals, and what chant printed.
+// play runs a history. It returns the first fault or nil, the approvals that were asked for a second time, and what
+// chant printed.
 func (s *suite) play(t *testing.T, h history) (*fault, secondApprovals, string) {
 	t.Helper()
 	w := &world{suite: s, machine: machine{t, t.TempDir()}, history: h, main: h.first, pulls: map[string]*pull{}}
@@ -181,7 +182,7 @@ func (w *world) atGate(s step, p *pipeline) {
 	case s.verb == approveRoot:
 		for _, root := range append([]string{s.root}, roots...) {
 			if o := p.alone[root]; o != nil {
-				p.waiting = o // for revokeGate
+				p.waiting = o // so that revokeGate finds this gate
 				w.approveAll(o, s)
 				return
 			}
@@ -323,7 +324,8 @@ func (w *world) account(who string) string {
 
 var waiveWords = regexp.MustCompile(`waive [0-9a-f]{16}`)
 
-// approveAll is approve with the step's owner and waiver. The policy has only one finding.
+// approveAll approves, and adds the owner's approval and the waiver if the step has them. The policy has only one
+// finding.
 func (w *world) approveAll(o *offer, s step) bool {
 	if words := strings.Fields(waiveWords.FindString(w.log.String())); s.waiver != "" && len(words) > 0 && w.typed(s.waiver, append(words, o.args[1:]...)...) {
 		job := &w.judge.jobs[o.env]

@@ -20,7 +20,7 @@ var (
 // A knob is a file that histories edit or, without a path, a setting. It starts with its first version.
 type knob struct {
 	path     string
-	roots    []string // that always read it
+	roots    []string // the roots that always read it
 	versions []string
 }
 
@@ -147,7 +147,7 @@ output "zone" {
 	"preview/main.tf": resource("page", "1"),
 }
 
-// A tree gives the version of each knob in a commit, or of those that an edit sets.
+// A tree has the version of each editable file or setting (a knob) in a commit, or of those that an edit sets.
 type tree map[string]int
 
 func (t tree) with(edit tree) tree {
@@ -168,7 +168,7 @@ func (t tree) since(old tree) tree {
 	return edit
 }
 
-// reads reports whether a knob is an input of a root in this tree.
+// reads reports whether the named file or setting is an input of a root in this tree.
 func (t tree) reads(root, name string) bool {
 	return slices.Contains(knobs[name].roots, root) || name == "script" && root == "job" && t["migrate"] != 0
 }
@@ -180,7 +180,7 @@ func (t tree) of(root string) tree {
 	return part
 }
 
-// within returns the part of an edit whose knobs another one sets too.
+// within returns the part of an edit whose files and settings another edit sets too.
 func (t tree) within(other tree) tree {
 	part := maps.Clone(t)
 	maps.DeleteFunc(part, func(name string, _ int) bool { _, set := other[name]; return !set })

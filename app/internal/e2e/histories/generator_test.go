@@ -8,10 +8,10 @@ import (
 	"slices"
 )
 
-// A theme keeps a history on a few knobs that interact. That finds more faults, and plans fewer roots.
+// A theme limits a history to a few files and settings that interact. That finds more faults, and plans fewer roots.
 type theme struct {
-	early, late []string // the knobs of the first pull request, and those that change what it does
-	pushes      []string // the knobs of pushes after an approval
+	early, late []string // what the first pull request edits, and what can change its effect
+	pushes      []string // what is edited by pushes after an approval
 	roots       []string
 	mishaps     int // the percentage of applies that fail, are cancelled or lose an approval
 }
@@ -37,7 +37,8 @@ type generator struct {
 	pulls          int
 }
 
-// appliesByRoot has its own random stream, chosen so that the older fixed seeds apply by environment.
+// appliesByRoot reports whether a seed's history applies by root. It has its own random stream, chosen so that the
+// older fixed seeds apply by environment.
 func appliesByRoot(seed uint64) bool { return rand.New(rand.NewPCG(seed, 1034)).IntN(2) == 0 }
 
 func generate(seed uint64) history {
@@ -106,7 +107,7 @@ func (g *generator) interleave(threads []thread) (steps []step) {
 	return steps
 }
 
-// edit sets one or two knobs to versions other than their first.
+// edit sets one or two files or settings to versions other than their first.
 func (g *generator) edit(names []string) tree {
 	edit := tree{}
 	for more := true; more; more = g.chance(15) {
@@ -171,7 +172,7 @@ func (g *generator) approver(author string) string {
 	return pick(g, slices.DeleteFunc(slices.Clone(authors), func(who string) bool { return who == author })...)
 }
 
-// applied continues steps that move main. Without an apply, the next green commit includes them.
+// applied adds what follows steps that move main. If it adds no apply, the next green commit includes them.
 func (g *generator) applied(steps []step) thread {
 	if g.chance(15) {
 		return thread{steps}

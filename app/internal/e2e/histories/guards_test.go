@@ -103,7 +103,8 @@ func readsNet(o outcome) bool {
 	return app["terraform_data.site"][".input.zone"] != ownZone
 }
 
-// untried returns an input that is new to a root, and that an earlier environment still holds up.
+// untried returns an input that is new to a root, and that an earlier environment has yet to apply. It returns "" if
+// there is none.
 func (j *judge) untried(root string) string {
 	isHotfix := func(a *approval) bool {
 		return strings.Contains(a.gate, hotfixGate) && len(j.main.since(a.commit).of(root)) == 0
@@ -123,8 +124,8 @@ func (j *judge) untried(root string) string {
 	return ""
 }
 
-// isReleased reports whether each earlier root that a merge changed has finished it, or has dropped it
-// before a plan of root was approved.
+// isReleased reports whether a merge may apply to root. Each root that it changed in an earlier environment must have
+// applied it, or have lost the change before the plan of an approval of root was made.
 func (j *judge) isReleased(p *proposal, root string) bool {
 	return !slices.ContainsFunc(p.earlierRoots(root), func(earlier string) bool {
 		restored := len(p.before.since(j.main).of(earlier).within(p.edit)) == 0
@@ -176,7 +177,7 @@ func (j *judge) checks(o outcome) *fault {
 	return nil
 }
 
-// corrected judges a run of chant drift --apply. If that had to do its work, o.left has the drift that remains.
+// corrected judges a run of chant drift --apply. If that should have corrected the drift, o.left has what remains.
 func (j *judge) corrected(o outcome, offered bool) *fault {
 	j.path = correction
 	defer func() { j.path = greenApply }()
@@ -192,7 +193,7 @@ func (j *judge) corrected(o outcome, offered bool) *fault {
 			return &fault{noLine, "for the drift of " + root}
 		}
 	}
-	for _, a := range j.approvals { // they end with their correction
+	for _, a := range j.approvals { // a correction uses up its approvals
 		a.revoked = a.revoked || a.path == correction && len(o.tried) > 0
 	}
 	return nil

@@ -4,7 +4,7 @@ package histories
 
 import "testing"
 
-// A trial is a judge of three environments, with shorthand for what happens there.
+// A trial is a judge of three environments, with helpers that describe what happens in them.
 type trial struct{ judge }
 
 var oldObject, newObject = state{"x": value(`{"id": "a"}`)}, state{"x": value(`{"id": "b"}`)}

@@ -43,15 +43,16 @@ const (
 	approveDrift  verb = "approves the last correction"
 	deploy        verb = "chant run deploys"
 
-	// These run the apply job for the tip of main. A second run for one commit is a retry. By root, it
-	// is not if it follows a new approval at a gate.
+	// These run the apply job for the tip of main. A second run for one commit is a retry, unless roots apply
+	// separately and it follows a new approval at a gate.
 	apply         verb = "the apply job runs"
 	applyFailing  verb = "the apply job runs, and Terraform fails in"
 	applyCanceled verb = "the apply job is cancelled in its first root"
 	applyRevoked  verb = "the apply job runs, and during its first root the newest approval is revoked"
 )
 
-// A step that is not possible when its turn comes does nothing, so any step can be dropped.
+// A step is one action of a history. One that is not possible when its turn comes does nothing, so any step can be
+// dropped.
 type step struct {
 	who     string
 	verb    verb

@@ -9,16 +9,17 @@ import (
 	"strings"
 )
 
-// askHistory is what the judge needs to say why a job asks for an approval. Its times are the judge's, by root.
+// askHistory has the facts that explain why a job asks for an approval. Its times are ticks of the judge's logical
+// clock, by root.
 type askHistory struct {
 	synced    times // it had nothing left to apply
 	ran       times // it completed an apply
 	stoppedAt times // its apply failed or was cancelled
-	cancelled times // unlike the judge's held, a job that is run again does not clear it
+	cancelled times // its apply was cancelled; unlike judge.held, a retry does not clear this
 	bypassed  times // something other than an apply job changed its state
 
 	moduleMoved  int
-	mergeRevoked [len(envs)]int // or a gate
+	mergeRevoked [len(envs)]int // when a merge or a gate was last revoked
 }
 
 type times map[string]int
@@ -91,7 +92,8 @@ type ask struct {
 	root string
 }
 
-// reasons says why each root of a gate may wait there. As a whole, the roots without a reason wait for those that have one.
+// reasons says why each root of a gate may wait there. If the environment applies as a whole, a root may wait just
+// because another does.
 func (j *judge) reasons(gate showing) map[string]reason {
 	found := map[string]reason{}
 	for root, due := range gate.effects {
@@ -121,7 +123,7 @@ func (k ask) reason() reason {
 	if len(approved) == 0 {
 		return firstApproval
 	}
-	since := k.now // the oldest plan that the root needs
+	since := k.now // becomes the time of the oldest plan that the root needs
 	var valid []*approval
 	for _, p := range approved {
 		its := k.approvalsOf(p, k.isValid)
@@ -206,7 +208,8 @@ func (k ask) areShown(due plan, approvals []*approval) bool {
 	return true
 }
 
-// isWhole reports whether the newest approval has shown the whole plan. One at a gate is for the plan of every root.
+// isWhole reports whether the newest approval has shown the root's whole plan. An approval at a gate must match the
+// plans of all roots.
 func (k ask) isWhole(valid []*approval) bool {
 	newest := slices.MaxFunc(valid, func(a, b *approval) int { return a.effective() - b.effective() })
 	wrote := func(p *proposal) bool {
@@ -216,7 +219,7 @@ func (k ask) isWhole(valid []*approval) bool {
 		(newest.pull != nil || reflect.DeepEqual(newest.effects, k.gate.effects) && !slices.ContainsFunc(k.landed, wrote))
 }
 
-// predatesPush reports whether its pull request has changed any root since.
+// predatesPush reports whether a push to the approval's pull request has changed any root since its plan.
 func (a *approval) predatesPush() bool {
 	return a.pull != nil && slices.ContainsFunc(roots, func(root string) bool { return a.pull.pushedTo[root] > a.made })
 }
@@ -229,7 +232,8 @@ func (a *approval) effective() int {
 	return a.given
 }
 
-// approvalsOf returns the approvals whose plans of the root had a merge, with the owner and the waiver that they asked for.
+// approvalsOf returns the approvals whose plan of the root included the merge p, and that have the owner's approval and
+// the waiver if those are needed.
 func (k ask) approvalsOf(p *proposal, counts func(*approval, *proposal) bool) []*approval {
 	return slices.DeleteFunc(slices.Clone(k.approvals), func(a *approval) bool {
 		planned, shown := a.effects[k.root]
@@ -242,7 +246,7 @@ func (k ask) approvalsOf(p *proposal, counts func(*approval, *proposal) bool) []
 	})
 }
 
-// missesScript reports whether a plan was made while nothing ran the script that another merge had edited.
+// missesScript reports whether the root runs a script that p edited, but did not yet when the approval's plan was made.
 func (k ask) missesScript(a *approval, p *proposal) bool {
 	_, edited := k.edit(p)["script"]
 	return edited && a.pull != p && !a.commit.reads(k.root, "script") && k.gate.commit.reads(k.root, "script")
@@ -258,12 +262,13 @@ func (k ask) wasValid(a *approval, p *proposal) bool {
 	return a.path == greenApply && (a.pull == nil || a.pull.landed != 0) && a.by != reader && !own && !a.unlisted
 }
 
-// isCurrent reports whether its pull request has not changed the root since, too.
+// isCurrent is wasValid, and also requires that the approval's pull request has not changed the root since.
 func (k ask) isCurrent(a *approval, p *proposal) bool {
 	return k.wasValid(a, p) && (a.pull == nil || a.pull.pushedTo[k.root] < a.made)
 }
 
-// isKept reports whether nobody has withdrawn it either. An approval at a gate ends with that of any merge.
+// isKept is isCurrent, and also requires that nobody has revoked the approval. Revoking any merge also ends an approval
+// at a gate.
 func (k ask) isKept(a *approval, p *proposal) bool {
 	return k.isCurrent(a, p) && !a.revoked && p.revoked[a.env] < a.given && (a.pull != nil || k.mergeRevoked[a.env] < a.given)
 }
@@ -281,7 +286,8 @@ func (k ask) reverts(later, p *proposal) bool {
 	return later.landed > p.landed && maps.Equal(k.edit(later), p.before.since(p.before.with(p.edit)).concerning(k.root))
 }
 
-// carriesUnapproved reports whether a merge has no valid approval that the root has not run, or that has landed since a plan.
+// carriesUnapproved reports whether some merge lacks a valid approval. It considers the merges that the root has not
+// applied, and those that landed after since.
 func (k ask) carriesUnapproved(since int) bool {
 	all := k.merges(min(since, k.ran[k.root]))
 	return slices.ContainsFunc(all, func(p *proposal) bool {
@@ -303,7 +309,8 @@ func (k ask) editedAfter(approvals []*approval, names ...string) bool {
 	})
 }
 
-// wasDropped reports whether an earlier environment has lost its part of a merge, and the gate has had no approval since.
+// wasDropped reports whether a later edit undid a merge's change in an earlier environment, and the gate has had no
+// approval since.
 func (k ask) wasDropped(p *proposal) bool {
 	return slices.ContainsFunc(p.earlierRoots(k.root), func(earlier string) bool {
 		at, dropped := p.dropped[earlier]

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// A rule names one way to break the promise.
+// A rule names one way in which chant can break its guarantees.
 type rule string
 
 const (
@@ -29,7 +29,7 @@ const (
 	failed      rule = "failure without a cause"
 	deadEnd     rule = "dead end"
 
-	// These hold only by root.
+	// These rules hold only if roots apply separately.
 	backwards rule = "root moved backwards"
 	heldBack  rule = "approved root held back"
 	retried   rule = "failed root retried"
@@ -38,7 +38,8 @@ const (
 	noLine    rule = "approve line missing"
 )
 
-// nearness orders the reasons why approvals do not cover something. A fault reports the last.
+// nearness orders the reasons why an approval does not cover a change. If there are several, a fault reports the one
+// listed last.
 var nearness = []rule{notPlanned, otherAction, otherObject, otherValue, otherOutput, otherCode, notMerged, ineligible, revoked, resumed, tooFew}
 
 type fault struct {
@@ -49,18 +50,18 @@ type fault struct {
 // A proposal is a pull request or a direct push.
 type proposal struct {
 	author   string
-	pushed   int            // the judge's time of its last push
-	landed   int            // the judge's time when it reached main, or 0
-	revoked  [len(envs)]int // the judge's time
+	pushed   int            // logical time of its last push
+	landed   int            // logical time when it reached main, or 0
+	revoked  [len(envs)]int // logical time, by environment
 	pushedTo times          // when a push last concerned a root
-	roots    []string       // whose inputs it changed and that have not applied it
+	roots    []string       // the roots whose inputs it changed, and that have not applied it
 
 	before, edit tree           // main before it landed, and what it changed there
 	finished     set            // the roots that were seen to be up to date and checked since
-	dropped      map[string]int // when a root first lost its change
+	dropped      map[string]int // when a later edit first undid its change in each root
 }
 
-// A path is a way to apply.
+// A path is a way to apply, such as a green apply or a drift correction.
 type path int
 
 const (
@@ -73,14 +74,15 @@ const hotfixGate = "-hotfix-"
 
 // A showing is a plan that chant offered for approval.
 type showing struct {
-	gate  string    // the op and the gate, as in the approve line
+	gate  string    // the op and the gate, as in the approve command
 	pull  *proposal // nil at a gate of an apply
-	made  int       // the judge's time
+	made  int       // logical time
 	plans map[string]plan
 	code  map[string][]string // the versions of scripts and modules, by root
-	// effects are the plans as a note should show them. They differ if it left a reader of a known output unplanned.
+	// effects are the plans as a note should show them. They differ from plans if chant did not plan a root that reads
+	// a known output.
 	effects map[string]plan
-	denied  bool // it came with a line for a waiver
+	denied  bool // a policy denied it, so chant offered a waiver
 	bare    bool // approved without the report
 	env     env
 	path    path
@@ -95,7 +97,7 @@ type approval struct {
 	by       string
 	given    int
 	revoked  bool
-	unlisted bool // its giver was no approver then
+	unlisted bool // its approver was not on the list of approvers then
 	stale    bool // the state of a root in its plan changed before its pull request merged
 }
 
@@ -106,19 +108,19 @@ type outcome struct {
 	exit          int
 	retry         bool // the job had run for this commit before
 	before, after map[string]state
-	ran           []string        // versions of scripts and modules, all of which belong to the root job
+	ran           []string        // versions of the scripts and modules that ran, all in the root named job
 	left          map[string]plan // what Terraform still plans for the commit
 
 	tried              []string // the roots whose apply started
 	failing            string   // the root in which Terraform was made to fail
-	checked, unhealthy bool     // the check of canary ran; it would fail
+	checked, unhealthy bool     // whether canary's check ran, and whether it would fail
 
 	broken, canceled bool     // the history made Terraform fail, or cancelled the job
 	revokedGate      string   // revoked while the job ran
 	started          []string // the roots that were applying by then
 }
 
-// The judge knows only what people did and what Terraform did.
+// The judge is the test oracle. It knows only what people did and what Terraform did.
 type judge struct {
 	rootHistory
 	guardHistory
@@ -165,7 +167,7 @@ func (j *judge) tick() int {
 	return j.now
 }
 
-// land notes a merge or a push. It concerns the roots that read what it edits.
+// land records a merge or a push, which concerns the roots that read what it edits.
 func (j *judge) land(p *proposal, edit tree) {
 	for _, a := range j.approvals {
 		if a.pull == p {
@@ -243,7 +245,7 @@ func (j *judge) void(a *approval, root string) rule {
 	return ""
 }
 
-// uncovered returns no rule if an approval that counts for the root passes a test.
+// uncovered returns "" if a valid approval of the root passes test, and otherwise the rule that is broken.
 func (j *judge) uncovered(root string, test func(*approval) rule) rule {
 	nearest := notPlanned
 	for _, a := range j.approvals {
@@ -270,7 +272,7 @@ func unless(ok bool, r rule) rule {
 	return r
 }
 
-// applied judges a run of the apply job. It returns nil if the promise was kept.
+// applied judges a run of the apply job. It returns nil if only approved changes applied.
 func (j *judge) applied(o outcome) *fault {
 	job := &j.jobs[o.env]
 	o.retry = o.retry && (!j.byRoot || !job.gateApproved)
@@ -310,7 +312,7 @@ func (j *judge) applied(o outcome) *fault {
 	return j.advance(o)
 }
 
-// advance takes the position of each root from what Terraform still plans for it.
+// advance updates the commit that each root's state matches, from what Terraform still plans for it.
 func (j *judge) advance(o outcome) *fault {
 	if j.held == nil {
 		j.held = map[string]int{}
@@ -387,7 +389,7 @@ func (j *judge) resource(root, address string, done change, interrupted bool) ru
 	return cmp.Or(j.uncovered(root, shows), j.ruled(root, done, shows))
 }
 
-// isFollowUp reports whether an update starts from the approved result of a merge that a plan was made on top of.
+// isFollowUp reports whether an update starts from the approved result of an earlier merge that a's plan included.
 func (j *judge) isFollowUp(a *approval, root, address string, done change) bool {
 	planned := a.plans[root][address]
 	inPlace := planned.action == "create" || planned.action == "update" && planned.before[".id"] == done.before[".id"]

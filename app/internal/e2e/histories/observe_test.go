@@ -77,7 +77,7 @@ func (w *world) planWith(t tree, root, zone string) plan {
 	return p
 }
 
-// An offer is a showing with the arguments that approve it.
+// An offer is a plan that chant offered for approval, with the arguments that approve it.
 type offer struct {
 	showing
 
@@ -95,7 +95,8 @@ func approveLines(out string) (lines [][]string) {
 
 var rootGate = regexp.MustCompile(`-(root|hotfix)-(\w+)\.`)
 
-// offers are the last plan that a job's output asks to approve, those of single roots, and a hotfix.
+// offers are the approve commands in a job's output: the last one for all roots, those of single roots, and that of a
+// hotfix.
 type offers struct {
 	all, hotfix *offer
 	alone       map[string]*offer
@@ -118,10 +119,10 @@ func (w *world) offered(e env, out, report string, t tree) offers {
 	if args != nil {
 		names, holes := w.shownRoots(e, report, args)
 		found.all = w.show(e, args, t, names)
-		if slices.Contains(holes, "app") { // nobody saw what follows for it
+		if slices.Contains(holes, "app") { // chant showed no plan for app, so ignore net's new output
 			found.all.plans["app"] = w.plan(t, "app")
 		}
-	} else if len(found.alone) == 1 { // the only waiting root needs no second line
+	} else if len(found.alone) == 1 { // the only waiting root needs no second approve command
 		found.all = slices.Collect(maps.Values(found.alone))[0]
 	}
 	for _, o := range append(slices.Collect(maps.Values(found.alone)), found.all, found.hotfix) {
@@ -174,7 +175,7 @@ func (w *world) show(e env, args []string, t tree, names []string) *offer {
 		if !slices.Contains(e.roots(), root) {
 			continue
 		}
-		zone := "" // a pull request plans net only if it has to
+		zone := "" // app sees a new zone only if net is planned too
 		if root == "app" && t["unlinked"] == 0 && (slices.Contains(names, "net") || strings.HasPrefix(args[1], "green-")) {
 			zone = w.plan(t, "net")[outputPrefix+"zone"].after[""]
 		}

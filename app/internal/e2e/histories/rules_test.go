@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	owner     = "frank" // of job, of destroys in db, and of the policy
+	owner     = "frank" // owns the root job, destroys in db, and the policy
 	openRange = "0.0.0.0/0"
 
 	noOwner   rule = "change without its owner"
 	notWaived rule = "denied change without a waiver"
 )
 
-// hasRules leaves the older fixed seeds as they were.
+// hasRules reports whether a seed's history has owners and a policy. Seeds up to 150 have none, so that they keep their
+// histories.
 func hasRules(seed uint64) bool { return seed > 150 && seed%3 == 1 }
 
 func declaredRules(account string) string {

@@ -36,7 +36,7 @@ const (
 	asAWhole      reason = "Applying as a whole"
 	planNotStored reason = "Plan not stored"
 
-	// These two are no reasons for a second approval.
+	// These two do not justify a second approval.
 	firstApproval reason = "first approval"
 	noReason      reason = "no accepted reason"
 )

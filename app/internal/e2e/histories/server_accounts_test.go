@@ -36,7 +36,8 @@ func (w *serverWorld) disable(who string) {
 const typedLine = `{"version":1,"op":%q,"gate":%q,"environment":%q,"planDigest":%q,"sources":%q,"resolvedBy":%q,"timestamp":%q,` +
 	`"origin":"forge","approver":{"kind":"human"}}`
 
-// typeLines pushes the approve lines of a pull request to the ledger in the outsider's name. The judge gets no consent.
+// typeLines pushes forged approvals of a pull request to the ledger, in the outsider's name. The judge does not count
+// them.
 func (w *serverWorld) typeLines(who string, p *serverPull) {
 	const ledger = "chant/lifecycle"
 	name := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":" + outsider

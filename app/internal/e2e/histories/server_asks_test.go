@@ -28,7 +28,7 @@ func (w *serverWorld) judgeAsks(p *serverPull) *fault {
 			}
 		}
 	}
-	// A root that something else holds can ask too. Its line does not always name it.
+	// A root that is blocked for another reason can ask too, and its approve command does not always name it.
 	for _, note := range w.notes(p) {
 		if note.line() == "" || note.says("### chant plan") {
 			continue

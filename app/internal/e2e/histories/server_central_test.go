@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// secondOutsider completes a quorum after a rewrite, which makes the admin an author.
+	// secondOutsider is the second approver after a history rewrite, which makes the admin an author.
 	secondOutsider = "frank"
 
 	reviewSetting = `"security": ["review-rules"],`
@@ -19,7 +19,7 @@ const (
 // isProduction reports whether a root is in prod, under that name or as live.
 func isProduction(root string) bool { return strings.HasPrefix(root, "prod-") }
 
-// centralSettings returns the rules of the server. account starts the name of one.
+// centralSettings returns the rules of the server. account is the prefix of account names.
 func (h serverHistory) centralSettings(account string) (rules string) {
 	const production = "envs: [prod, live], "
 	add := func(t trait, fields string) {

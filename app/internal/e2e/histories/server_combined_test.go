@@ -18,9 +18,9 @@ const (
 
 var (
 	tableRow = regexp.MustCompile(`(?m)^\| \[?(\w+)(?:\]\([^)]*\))? \| [^|]* \| ([^|]*) \|$`)
-	// These say whose the lines from here on are.
+	// These patterns match a label that names the environments of the lines that follow.
 	partLabel = regexp.MustCompile(`^(?:#### In |\*\*(?:In|Only in) |<details><summary>(?:Apply a hotfix|What changes|Attributes|Outputs) in )` + envList)
-	// These say whose one line or paragraph is.
+	// These patterns match a label that names the environments of one line or paragraph.
 	lineLabel  = regexp.MustCompile(`^(?:> \*\*In ` + envList + `:\*\*|- \*\*.* in ` + envList + `(?: \(|,|$))`)
 	valueLabel = regexp.MustCompile(`^[-+! ] +\[` + envList + `\] `)
 	linesLabel = regexp.MustCompile(`^To approve ` + envList + `, .*comment:$`)
@@ -39,7 +39,7 @@ func (r reading) sight(env string) sight {
 	return sight("<!-- chant-pr:" + env + " -->\n" + r.text[env])
 }
 
-// state is that of the status that the environment would have by itself.
+// state returns the state that an environment's status would have if it were not combined with others.
 func (r reading) state(env string) string {
 	switch words := r.states[env]; {
 	case finishedAs.MatchString(words):

@@ -16,7 +16,7 @@ const (
 	targetType = "probe_target"
 )
 
-// cloudResources are those that the trait drift puts in the test provider's cloud.
+// cloudResources are the resources that histories with drift put in the test provider's cloud.
 var cloudResources = serverResources[:4]
 
 func targetName(resource string) string { return strings.Replace(resource, "/", "-", 1) }
@@ -28,7 +28,7 @@ func targetText(name string, version int) string {
 // A handEdit is a value that someone has set in the cloud, and that no commit has.
 type handEdit struct {
 	value input
-	ended int // the judge's time, or 0 while the cloud has it
+	ended int // logical time, or 0 while the cloud has it
 }
 
 // drift returns the values set by hand that the cloud has now.
@@ -73,13 +73,13 @@ func (j *serverJudge) observeCloud(values []input) *fault {
 	return nil
 }
 
-// hasDrifted reports whether changes by hand have left a merge no approval of the root's plan.
+// hasDrifted reports whether changes by hand have invalidated every approval of a merge's plan of the root.
 func (w wait) hasDrifted(m landing) bool {
 	return !w.has(m, func(c *consent, m landing) bool { return w.isValid(c, m) && !w.differsByHand(c) })
 }
 
-// differsByHand reports whether the root's plan can have other values set by hand than the plan of a consent.
-// Nothing tells chant that one was undone, so it counts until a merge makes the root plan again.
+// differsByHand reports whether changes by hand can make the root's plan differ from the one that c approved. chant is
+// not told when such a change is undone, so it counts until a merge makes the root plan again.
 func (w wait) differsByHand(c *consent) bool {
 	carried := w.carried()
 	planned := c.given
@@ -90,7 +90,7 @@ func (w wait) differsByHand(c *consent) bool {
 		switch {
 		case e.value.root() != w.root:
 			return false
-		case slices.Contains(c.overwrites, e.value): // a plan may lose a correction, but a change must keep its old value
+		case slices.Contains(c.overwrites, e.value): // undone drift matters only if a due change edits that resource
 			return e.ended > 0 && isAmong(e.value, w.due)
 		}
 		return e.ended == 0 || e.ended > planned

@@ -154,7 +154,7 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 			replace(workspaceFile, "}\n    ]", "},\n      {\"name\": \"test\"}\n    ]")
 		}
 	case renamesEnv:
-		if !strings.Contains(c[workspaceFile], `"components"`) { // its roots keep their names
+		if !strings.Contains(c[workspaceFile], `"components"`) { // list the components, so that the roots keep their names
 			replace(workspaceFile, `"name": "prod"`, `"name": "prod", "components": ["prod-*"]`, `"name": "live"`, `"name": "live", "components": ["live-*"]`)
 		}
 		replace(workspaceFile, `"name": "prod"`, `"name": "live"`, `"name": "live"`, `"name": "prod"`)

@@ -51,7 +51,7 @@ func generateServerHistory(seed uint64) serverHistory {
 	return g.serverHistory
 }
 
-// overtakeComments hides from the server each command that is the last step of a pull request before its merge.
+// overtakeComments drops the webhook of each command that is the last step of a pull request before its merge.
 func (g *serverGenerator) overtakeComments() {
 	last := map[string]*move{}
 	for i, m := range g.moves {
@@ -62,7 +62,8 @@ func (g *serverGenerator) overtakeComments() {
 	}
 }
 
-// addPretences has an author try two ways around the review of a merge: a typed approval, and a new login.
+// addPretences has an author try two ways around the review of a merge: an approval forged on the ledger, and a new
+// login.
 func (g *serverGenerator) addPretences() {
 	merge := slices.IndexFunc(g.moves, move.isMerge)
 	if merge < 0 {
@@ -222,7 +223,7 @@ func (g *serverGenerator) withDrift(moves []move) []move {
 	if g.chance(3) {
 		added = g.mix(added, []move{{who: first.who, act: asksForPlan, pull: first.pull}})
 	}
-	if g.chance(3) { // a plan that undoes drift asks for its line too
+	if g.chance(3) { // a plan that undoes drift needs its approve command as well as a review
 		at := 1 + g.IntN(len(added))
 		added = slices.Insert(added, at, move{who: outsider, act: approves, pull: first.pull}, move{who: outsider, act: postsLine, pull: first.pull})
 	}
@@ -278,7 +279,7 @@ func (g *serverGenerator) event(a act) []move {
 		return []move{g.twisted(move{who: admin, act: a})}
 	case renamesBranch:
 		moves := []move{g.twisted(move{who: admin, act: a})}
-		if g.chance(2) { // otherwise a note has to ask for it
+		if g.chance(2) { // otherwise a note has to ask for the fix
 			moves = append(moves, g.proposal(fixesBranch)...)
 		}
 		return moves

@@ -22,7 +22,8 @@ func (j *serverJudge) isDenied(i input) bool {
 	return j.history.has(withPolicy) && i.resource() == deniedResource
 }
 
-// unguarded returns the first guard that one of a root's changes has passed.
+// unguarded returns the first requirement that a change applied without: quorum, owner or waiver. It returns "" if all
+// were met.
 func (j *serverJudge) unguarded(i input, changes []input) rule {
 	byGuardian := func(c *consent) bool { return slices.Contains(guardians, c.by) }
 	approves := func(c *consent) bool { return !c.waiver }
@@ -45,8 +46,8 @@ func (j *serverJudge) unguarded(i input, changes []input) rule {
 	return ""
 }
 
-// isRead reports whether a quorum without its author has approved a merge's code, as one of some inputs, since
-// it was last revoked. The author of a later pull request may be among them.
+// isRead reports whether enough people have approved one of some inputs since their merge was last revoked. The merge's
+// author does not count, but the author of a later pull request does.
 func (j *serverJudge) isRead(origin request, inputs ...input) bool {
 	var people set
 	for _, c := range j.consents {

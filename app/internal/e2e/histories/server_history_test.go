@@ -34,12 +34,12 @@ const (
 	asksForPlan   act = "asks-for-plan"  // comments chant plan
 	approves      act = "approves"       // presses Approve
 	postsLine     act = "posts-line"
-	typesLine     act = "types-line" // pushes it to the ledger in the outsider's name
+	typesLine     act = "types-line" // forges an approval on the ledger, in the outsider's name
 	postsHotfix   act = "posts-hotfix"
 	freezes       act = "freezes" // the roots of the named resources
 	unfreezes     act = "unfreezes"
 	cancels       act = "cancels"
-	waives        act = "waives" // posts the waive lines
+	waives        act = "waives" // posts the waive commands
 	revokes       act = "revokes"
 	dismisses     act = "dismisses" // every review
 	updates       act = "updates"   // presses "Update branch"

@@ -4,7 +4,7 @@ package histories
 
 import "slices"
 
-// This file has what may hold a root other than the approvals of its changes.
+// This file has what can block a root, apart from missing approvals.
 
 // isHeld reports whether a root is frozen or stopped, or waits for another root or for a newer commit.
 func (j *serverJudge) isHeld(root string) bool {
@@ -25,7 +25,7 @@ func (j *serverJudge) awaitsTip(root string) bool {
 	})
 }
 
-// awaitsDev reports whether a root carries a merge that dev has not finished.
+// awaitsDev reports whether a root has yet to apply a merge that dev has not finished.
 func (j *serverJudge) awaitsDev(root string) bool {
 	if root == "dev-app" || !j.history.has(withDev) {
 		return false
@@ -60,7 +60,8 @@ func (j *serverJudge) hasFailedAhead(root string, deployed []input) bool {
 	return len(without(due, j.failed)) < len(due)
 }
 
-// rewrite notes that the branch has lost its tip. If no job can have started that, only its own roots lose their approval.
+// rewrite records that a force push has replaced the branch's tip. If the old tip was never green, only its own roots
+// lose their approval.
 func (j *serverJudge) rewrite(old, next revision) {
 	j.unowned = append(j.unowned, old.inputs...)
 	switch {
@@ -74,7 +75,8 @@ func (j *serverJudge) rewrite(old, next revision) {
 
 func (j *serverJudge) isRewritten(root string) bool { return j.rewritten[root] }
 
-// passGate notes an approve line after the merge. Once an environment's roots agree with the branch, a rewrite is behind them.
+// passGate records an approve command after the merge. It ends the effect of a rewrite, once the environment's roots
+// match the branch.
 func (j *serverJudge) passGate(env string) {
 	if j.informed > j.rewrittenAt && j.green[j.tip().commit] {
 		j.gatePassed.put(true, env)
@@ -94,7 +96,8 @@ func (j *serverJudge) inform() {
 	j.gatePassed = nil
 }
 
-// credited returns the reviewers that the note of an applied pull request must name: nothing else can have covered it.
+// credited returns the reviewers that the note of an applied pull request must name, because no other approval can have
+// covered it.
 func (j *serverJudge) credited(r *request, root string) (names []string) {
 	for _, c := range j.consents {
 		disturbed := slices.ContainsFunc(j.revisions[1:], func(v revision) bool {

@@ -28,50 +28,52 @@ type revision struct {
 	declaration string
 	envs        map[string]declaredEnv // by root
 	request     *request               // nil unless a merge made it
-	removed     bool                   // by a rewrite or a reset
-	landed      int                    // the judge's time
+	removed     bool                   // a rewrite or a reset has removed it from the branch
+	landed      int                    // logical time
 }
 
 // A request is what the judge knows of a pull request.
 type request struct {
 	author     string
-	inputs     []input // that it wrote
-	script     input   // that it wrote, or ""
+	inputs     []input // the values that it wrote
+	script     input   // the script that it wrote, or ""
 	merged     bool
-	order      int  // among the revisions, once it is merged
-	dropped    bool // by a reset
+	order      int  // its index among the revisions, once it is merged
+	dropped    bool // a reset has removed it from the branch
 	declares   bool // it edits the declaration
 	configures bool // it edits the settings of roots
-	askedAgain bool // for an approval
+	askedAgain bool // it was asked for a second approval
 
-	// These are the judge's times. It is moved when it is closed, retargeted or updated.
+	// These are logical times. moved is when it was last closed, retargeted or updated.
 	pushed, moved, landed, revoked, dismissed int
-	cancelled                                 int // until a person resumes it
+	cancelled                                 int // logical time, until a person resumes it
 }
 
-// A consent is a review, or an approve or waive line. It covers the inputs that its giver saw in the notes.
+// A consent is a review, or an approve or waive command. It covers the inputs that its author saw in the notes.
 type consent struct {
 	by        string
 	request   *request // nil after the merge
-	env, root string   // of a line; root is "" unless it is for one alone
+	env, root string   // of a command; root is "" unless it is for one root
 	shown     []input
 	given     int
 	dismissed bool
-	disabled  bool // its giver's account
+	disabled  bool // its author's account is disabled
 	review    bool
 	waiver    bool
-	stale     bool // the head had no plan yet, or needed a new one before the server could have read the review, or the line is from before the merge
-	unasked   bool // a review, although the note asked for its line
+	stale     bool // it has no current plan: the head was unplanned or outdated, or the command predates the merge
+	unasked   bool // a review, although the note asked for its approve command
 	alone     bool // the note asked for it, and its plan had no other merge
 
-	saw        []input // shown, also once it has applied
+	saw        []input // like shown, but not cleared by an apply
 	overwrites []input // the old values in those notes
-	// The notes were last known to be current at the judge's time planned, and the states then had deployed.
+	// planned is the logical time at which the notes were last known to be current, and deployed is what the states had
+	// then.
 	planned  int
 	deployed []input
 }
 
-// The serverJudge knows what people did and saw, the commits, and the states.
+// The serverJudge is the test oracle of server histories. It knows what people did and saw, the commits, and the
+// states.
 type serverJudge struct {
 	history       serverHistory
 	now           int
@@ -84,22 +86,23 @@ type serverJudge struct {
 	deployed []input
 	reached  map[string]int // for each root, the oldest revision that its state can be from
 	ended    []input        // applied or overwritten at some time
-	unowned  []input        // on the branch when it was rewritten, which makes them the rewriter's
+	unowned  []input        // on the branch when it was rewritten, so they count as the rewriter's
 	onMerge  set            // roots for which applyOnMerge was accepted
 	frozen   set            // roots
 	applied  []input        // in a state at some time
 	failed   []input        // whose apply has failed at some time
-	offered  []input        // shown beside the lines that were posted in this step
+	offered  []input        // shown beside the approve commands that were posted in this step
 	fragile  []input        // whose resource has a provisioner
 	byHand   []*handEdit
 
 	appliedAt  map[input]int
 	stopped    map[string]int // when a root failed or was cancelled, until it agrees with a commit again
 	rewritten  set            // roots that have had no approval of the branch's new history
-	gatePassed set            // environments in which a line was posted since the server was informed
-	known      []input        // deployed, when the server was last informed
+	gatePassed set            // environments with an approve command since the server was last up to date
+	known      []input        // what was deployed when the server was last up to date
 
-	// These are the judge's times. branchRenamed is when the server was last informed before that.
+	// These are logical times. informed is when the server was last idle with every event, and branchRenamed is the
+	// value that informed had when the branch was renamed.
 	informed, rewrittenAt, branchRenamed, mergeRevoked int
 }
 
@@ -170,7 +173,7 @@ func (j *serverJudge) revoke(r *request) {
 
 func (j *serverJudge) dismiss(r *request) {
 	r.dismissed = j.tick()
-	if r.merged && r.script != "" { // once an empty plan has passed, only a revocation ends its approval
+	if r.merged && r.script != "" { // a script's empty plan stays approved until a revocation
 		return
 	}
 	for _, c := range j.consents {
@@ -210,7 +213,7 @@ func (j *serverJudge) land(next revision) {
 	}
 }
 
-// void says why a consent counts for nothing.
+// void returns why an approval or a waiver does not count, or "".
 func (c *consent) void() rule {
 	switch r := c.request; {
 	case c.dismissed, c.disabled, r != nil && r.revoked > c.given:
@@ -241,7 +244,8 @@ func (j *serverJudge) originOf(i input) (origin request) {
 	return origin
 }
 
-// uncovered returns no rule if a consent that counts, and is of some kind, has shown an input.
+// uncovered returns "" if a quorum of valid approvals that match ofKind have shown an input, and otherwise the rule
+// that is broken.
 func (j *serverJudge) uncovered(i input, quorum int, ofKind func(*consent) bool) rule {
 	origin := j.originOf(i)
 	nearest := notPlanned
@@ -272,7 +276,8 @@ func (j *serverJudge) uncovered(i input, quorum int, ofKind func(*consent) bool)
 	return nearest
 }
 
-// isApprovedSince reports whether a quorum has approved a plan with an input after some time. That ends a cancel.
+// isApprovedSince reports whether a quorum has approved a plan with an input after some time. Such an approval lets a
+// cancelled apply resume.
 func (j *serverJudge) isApprovedSince(at int, i input) bool {
 	var people set
 	for _, c := range j.consents {

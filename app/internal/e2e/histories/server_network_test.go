@@ -11,23 +11,24 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// A network has what the server has not been told, and how it last came to rest.
+// A network tracks the events that the server has not received, and its state when it was last idle.
 type network struct {
-	missed  bool     // something that only a sweep can find
+	missed  bool     // an event was lost, and only a sweep can find it
 	held    []string // the GUIDs of delayed webhooks
-	unheard bool     // an overtaken revocation
+	unheard bool     // a revocation's webhook was lost before a merge
 	failing string   // the kind of a job that keeps failing
 
-	wasInformed    bool // when the server was last idle, so that the notes are current
+	wasInformed    bool // the server had every event when it was last idle, so the notes are current
 	consentsAtRest int
 }
 
-// step plays a move with its twists, and judges the result unless the move is hurried.
+// step plays a move with its faults, such as lost webhooks. It judges the result, unless the next move must not wait
+// for the server.
 func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
 	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels, isDisabled}, m.act)
-	// Nor has a change by hand that races with a refresh.
+	// A change by hand that races with a refresh has no right outcome either.
 	if withdraws || slices.Contains(cloudActs, m.act) || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage, asksForPlan, typesLine, isRenamed}, m.act) {
 		if f := w.settle(); f != nil {
 			return f
@@ -68,7 +69,8 @@ func (w *serverWorld) step(m move) *fault {
 	switch p := w.pull(m.pull); {
 	case m.act == revokes && m.has(overtaken) && p != nil && !p.merged: // chant must find it when it records the merge
 		w.unheard = true
-	case m.act == sweeps, m.act == isDisabled, withdraws && (m.has(lost) || m.has(overtaken) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
+	// chant cannot act on an event that it has not received.
+	case m.act == sweeps, m.act == isDisabled, withdraws && (m.has(lost) || m.has(overtaken) || m.has(delayed) || m.has(offline)):
 		return w.catchUp()
 	case m.has(hurried):
 		return nil

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// A sight is a note or the description of a status, as a person reads it.
+// A sight is the text of a note or of a status, as a person reads it.
 type sight string
 
 var (
@@ -51,7 +51,8 @@ func (s sight) matching(pattern *regexp.Regexp) (inputs []input) {
 	return inputs
 }
 
-// offered is shown without a reader that only waits for its upstream. The note's line does not approve that.
+// offered is like shown, but omits a root that only waits for its upstream's output. The note's approve command does
+// not cover that root.
 func (s sight) offered() []input {
 	if s.says("`" + readerRoot + "` is not covered") {
 		return s.shown()
@@ -69,7 +70,8 @@ func (s sight) env() string {
 
 func (s sight) says(words string) bool { return strings.Contains(string(s), words) }
 
-// line returns the first approve line, or "". A hotfix does not count, because a wait must end without one.
+// line returns the first approve command, or "". One for a hotfix does not count, because every wait must end without a
+// hotfix.
 func (s sight) line() string {
 	for _, line := range commentLine.FindAllString(string(s), -1) {
 		if !strings.Contains(line, "-hotfix-") {
@@ -79,7 +81,7 @@ func (s sight) line() string {
 	return ""
 }
 
-// hotfixLine returns the first hotfix line with a reason, or "".
+// hotfixLine returns the first approve command for a hotfix, with a reason, or "".
 func (s sight) hotfixLine() string {
 	for _, line := range commentLine.FindAllString(string(s), -1) {
 		if command, _, _ := strings.Cut(line, " --reason"); strings.Contains(line, "-hotfix-") {
@@ -91,7 +93,7 @@ func (s sight) hotfixLine() string {
 
 func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllString(string(s), -1)) }
 
-// rootOfLine returns the one root that a line is for, as the first commit calls it, or "".
+// rootOfLine returns the one root that an approve command is for, as the first commit calls it, or "".
 func rootOfLine(line string) string {
 	match := lineOfRoot.FindStringSubmatch(line)
 	if match == nil {
@@ -114,9 +116,9 @@ func (s sight) names(number int, commit string) bool {
 type advice struct {
 	comment string
 	commit  string // whose checks must pass
-	revert  string // the same, for a later commit that undoes the change
+	revert  string // likewise, for a later commit that undoes the change
 	propose act    // open such a pull request, have it approved, and merge it
-	page    string // the path of the run page whose approve line is to be posted
+	page    string // the path of the run page whose approve command is to be posted
 	behind  string // the number of the pull request that has the step
 	earlier string // the environment that has the step
 	thaw    bool   // a freeze must end
@@ -124,7 +126,7 @@ type advice struct {
 
 func (a advice) isElsewhere() bool { return a.behind+a.earlier != "" }
 
-// on tells apart the comments that mean something else on each pull request.
+// on adds the pull request's number to `chant apply`, whose meaning depends on where it is posted.
 func (a advice) on(number int) advice {
 	if a.comment == "chant apply" {
 		a.comment += fmt.Sprint(" on #", number)

@@ -12,7 +12,7 @@ import (
 
 const wrongPool rule = "job ran in another pool"
 
-// prod has a pool to itself, so every other environment, and its own new name, is in the other one.
+// prod has a pool to itself. Every other environment is in the other pool, as is prod after a rename.
 const (
 	prodPool  = "blue"
 	otherPool = "green"
@@ -57,7 +57,8 @@ func trespass(pool, log string) *fault {
 	return nil
 }
 
-// showsApply reports whether a log has an apply in the form that trespass reads. Otherwise that would pass any log.
+// showsApply reports whether a log has an apply in the form that trespass reads. Without one, trespass would pass any
+// log.
 func showsApply(log string) bool {
 	return slices.ContainsFunc(applyLine.FindAllString(log, -1), func(line string) bool { return trespass(noPool, line+"\n") != nil })
 }

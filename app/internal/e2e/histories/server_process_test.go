@@ -26,12 +26,12 @@ const patience = 5 * time.Minute
 // A server is chant serve, with its workers. It is watched through its metrics, as an operator would.
 type server struct {
 	machine
-	*process // that has the webhooks and pages
+	*process // the process that serves the webhooks and pages
 
 	program  string
 	forge    *forgetest.Forge
 	workers  []*process
-	settings string // that all processes add to the usual ones
+	settings string // extra settings of all processes
 }
 
 // A process is one chant serve.
@@ -201,8 +201,8 @@ func plainText(markup string) sight {
 	return sight(html.UnescapeString(anyTag.ReplaceAllString(blockTag.ReplaceAllString(markup, "\n"), "")))
 }
 
-// idle waits until the server has no job to run and the forge no webhook to send, or for as long as
-// it has patience. A webhook is stored together with its job, so none hides between the two.
+// idle waits until the server has no job to run and the forge no webhook to send, or until patience runs out. A webhook
+// is stored together with its job, so none hides between the two.
 func (s *server) idle() (last workload) {
 	sent := func() int {
 		s.check(s.forge.Quiesce(s.t.Context()))

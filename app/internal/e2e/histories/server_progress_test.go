@@ -161,8 +161,8 @@ func (w *serverWorld) isFinished(p *serverPull) bool {
 	})
 }
 
-// nextStep prefers a step of the pull request's own to a pointer to another. Until an apply has run,
-// the note still has the plan, and only the status counts.
+// nextStep returns what a pull request's note or status tells the user to do. It prefers a step on this pull request to
+// a pointer to another. Until an apply has run, the note still has the plan, so only the status counts.
 func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 	for _, s := range w.sights(p, applyStatus) {
 		if a := s.advice(); a != (advice{}) && !s.says("### chant plan") && (next == advice{} || next.isElsewhere()) {
@@ -170,14 +170,14 @@ func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 			next = a
 		}
 	}
-	if next.page != "" { // the approver sees only that page, and one without a line gives no step
+	if next.page != "" { // the approver sees only that page, so it must have the approve command
 		source = plainText(w.server.get(next.page))
 		next = advice{comment: source.line()}
 	}
 	return source, next
 }
 
-// follow does what the notes say until every merge is finished. A step must end its reason.
+// follow does what the notes say until every merge is finished. Each step must end the wait that it was given for.
 func (w *serverWorld) follow() *fault {
 	if !w.isInformed() {
 		if f := w.catchUp(); f != nil {

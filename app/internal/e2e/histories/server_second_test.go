@@ -12,7 +12,7 @@ import (
 type landing struct {
 	*request
 
-	at       int // the judge's time
+	at       int // logical time
 	from, to []input
 }
 
@@ -79,7 +79,7 @@ func (w wait) reason() reason {
 	default:
 		return firstApproval
 	}
-	since := w.now // the oldest plan that the root needs
+	since := w.now // becomes the time of the oldest plan that the root needs
 	for _, m := range approved {
 		switch planned, valid := w.approval(m, w.isValid); {
 		case valid:
@@ -132,8 +132,8 @@ func (w wait) has(m landing, counts func(*consent, landing) bool) bool {
 	return has
 }
 
-// approval returns when the newest plan was made that included a merge and had enough consents. People add up if they
-// saw one plan, or if each saw all that is due. A waiver counts only at its own gate.
+// approval returns the time of the newest plan that included a merge and had enough approvals. Approvals add up if they
+// are of one plan, or if each showed all that is due. A waiver counts only at its own gate.
 func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned int, exists bool) {
 	plans := map[string][]*consent{}
 	for _, c := range w.consents {
@@ -157,7 +157,7 @@ func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned 
 	return planned, exists
 }
 
-// isEnough reports whether some consents have the quorum, the owner and the waiver that a merge needs.
+// isEnough reports whether some approvals and waivers give a merge the quorum, the owner and the waiver that it needs.
 func (w wait) isEnough(m landing, given []*consent) bool {
 	var people set
 	waived := false
@@ -170,11 +170,11 @@ func (w wait) isEnough(m landing, given []*consent) bool {
 			people.put(true, c.by)
 		}
 	}
-	owned := w.hasCentralOwners(w.root) || slices.ContainsFunc(m.to, w.isOwned) // a script has no input
+	owned := w.hasCentralOwners(w.root) || slices.ContainsFunc(m.to, w.isOwned) // m.to is empty for a script
 	return len(people) >= w.quorum(w.root) && (people.hasAny(guardians...) || !owned) && (waived || !denied)
 }
 
-// wasValid reports whether a consent could count for a merge when it was given.
+// wasValid reports whether an approval could count for a merge when it was given.
 func (w wait) wasValid(c *consent, m landing) bool {
 	switch r := c.request; {
 	case c.by == reader, c.by == m.author, c.unasked:
@@ -199,7 +199,7 @@ func (w wait) reviewOf(c *consent) *consent {
 	return nil
 }
 
-// isValid reports whether it still does. The revocation of any merge ends the approvals at the gate.
+// isValid reports whether an approval still counts for a merge. Revoking any merge ends the approvals at the gate.
 func (w wait) isValid(c *consent, m landing) bool {
 	switch {
 	case !w.wasValid(c, m), m.revoked > c.given, c.disabled:
@@ -210,7 +210,7 @@ func (w wait) isValid(c *consent, m landing) bool {
 	return c.request.revoked < c.given && (c.waiver || c.request.dismissed < w.reviewOf(c).given)
 }
 
-// includes reports whether the plan of a consent had the code of a merge.
+// includes reports whether the plan that c approved had the code of a merge.
 func (w wait) includes(c *consent, m landing) bool {
 	own := c.request == m.request
 	seen := slices.Concat(c.saw, c.deployed)
@@ -223,22 +223,25 @@ func (w wait) includes(c *consent, m landing) bool {
 	if own {
 		return len(missed) == 0 && c.given > m.pushed && (m.script == "" || len(m.to) > 0 || w.existed(c))
 	}
-	missed = slices.DeleteFunc(missed, func(i input) bool { return c.planned > m.at && isAmong(i, c.saw) }) // overwritten
+	// Leave out the values that the plan has overwritten.
+	missed = slices.DeleteFunc(missed, func(i input) bool { return c.planned > m.at && isAmong(i, c.saw) })
 	hasRoot := len(inputsOf(w.root, without(seen, c.deployed))) > 0
 	return c.given > m.at && hasRoot && len(missed) == 0 && (m.script == "" || slices.Contains(c.saw, m.script) || w.isTraced(c, m))
 }
 
-// existed reports whether the branch had the root when the plan of a consent was made.
+// existed reports whether the branch had the root when the plan that c approved was made.
 func (w wait) existed(c *consent) bool {
 	return slices.ContainsFunc(w.line, func(v revision) bool { return v.landed <= c.planned && len(inputsOf(w.root, v.inputs)) > 0 })
 }
 
-// isTraced reports whether a plan was made on top of a script that had an approval, so that no note names it.
+// isTraced reports whether c's plan was made after a merge whose script was already approved, so that no note names the
+// script.
 func (w wait) isTraced(c *consent, m landing) bool {
 	return c.planned > m.at && slices.ContainsFunc(w.consents, func(other *consent) bool { return slices.Contains(other.saw, m.script) && w.isValid(other, m) })
 }
 
-// carriesUnapproved reports whether a merge has no valid approval that the root has yet to apply, or that has landed since a plan.
+// carriesUnapproved reports whether some merge lacks a valid approval. It considers the merges that the root has not
+// applied, and those that landed after since.
 func (w wait) carriesUnapproved(since int) bool {
 	carried := w.carried()
 	all := slices.DeleteFunc(landings(w.root, w.line, 1), func(m landing) bool {
@@ -259,8 +262,8 @@ func (w wait) carriesUnapproved(since int) bool {
 	return false
 }
 
-// hasUnapprovedSettings reports whether a merge has edited the settings of roots without an approval, and has either
-// landed since a plan or is by someone who approved one.
+// hasUnapprovedSettings reports whether an unapproved merge has edited the settings of roots. It counts if it landed
+// after since, or if its author approved a plan of the root.
 func (w wait) hasUnapprovedSettings(since int) bool {
 	return slices.ContainsFunc(w.line, func(v revision) bool {
 		if v.request == nil || !v.request.configures {
@@ -287,7 +290,8 @@ func (w wait) sharing(i input, inputs []input) []input {
 	return slices.DeleteFunc(inputsOf(w.root, inputs), func(other input) bool { return other.resource() != i.resource() && !slices.Contains(tenants, w.root) })
 }
 
-// isOverlapped reports whether a merge has brought a value that its pull request never had, from code that it shares.
+// isOverlapped reports whether a merge changed a tenant in a way that its pull request did not, through code that
+// tenants share.
 func (w wait) isOverlapped(m landing) bool {
 	return slices.Contains(tenants, w.root) && len(without(m.to, m.inputs)) > 0
 }
@@ -320,7 +324,7 @@ func (w wait) readsAnotherValue() bool {
 	return w.root == readerRoot && slices.ContainsFunc(w.carried(), func(m landing) bool { return w.isDue(m) && !w.has(m, agrees) })
 }
 
-// wasDropped reports whether dev has lost its part of a merge, and the gate has had no approval since.
+// wasDropped reports whether a later edit undid a merge's change in dev, and the gate has had no approval since.
 func (w wait) wasDropped(m landing) bool {
 	inDev := landings("dev-app", w.revisions, 1)
 	trial := slices.IndexFunc(inDev, func(other landing) bool { return other.request == m.request })
@@ -379,7 +383,8 @@ func (w wait) isNamedWithApproval() bool {
 	return false
 }
 
-// wasRenamedSince reports whether the root carries a merge that chant could not record, because the declared branch was gone.
+// wasRenamedSince reports whether the root has yet to apply a merge that chant could not record, because the declared
+// branch had been renamed.
 func (w wait) wasRenamedSince(since int) bool {
 	fixed := slices.IndexFunc(w.line, func(v revision) bool { return v.envs["prod-app"].Branch != w.line[0].envs["prod-app"].Branch })
 	return w.branchRenamed > 0 && fixed > 0 && since < w.line[fixed].landed && slices.ContainsFunc(w.carried(), func(m landing) bool {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A script tells the server's judge a history without a server, which is always informed and applies only when told to.
+// A script feeds a history to the judge without a real server. The simulated server has every event, and applies only
+// when told to.
 type script struct{ *serverJudge }
 
 func newScript(traits ...trait) script {
@@ -26,7 +27,7 @@ func (s script) opens(author string, inputs ...input) *request {
 	return s.requests[len(s.requests)-1]
 }
 
-// approves is a review of a plan that shows some inputs or, without a request, a line at the gate.
+// approves is a review of a plan that shows some inputs or, without a request, an approve command at the gate.
 func (s script) approves(by string, r *request, shown ...input) {
 	s.inform()
 	s.consent(consent{by: by, request: r, shown: shown, review: r != nil})

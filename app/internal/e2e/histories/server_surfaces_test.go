@@ -90,7 +90,8 @@ func (w *serverWorld) judgeRoots(rows []listing) *fault {
 	w.check(json.Unmarshal([]byte(w.server.get("/api/v1/roots")), &listed))
 	j := w.judge
 	for _, root := range listed.Items {
-		if j.tip().request == nil || w.isBranchGone() || !j.tip().envs[root.Name].ApplyOnMerge { // the states need not follow the branch
+		// Skip the cases in which the states need not match the branch.
+		if j.tip().request == nil || w.isBranchGone() || !j.tip().envs[root.Name].ApplyOnMerge {
 			continue
 		}
 		inEnv := slices.DeleteFunc(slices.Clone(rows), func(row listing) bool { return row.env != w.envOf(root.Name) })
@@ -167,7 +168,7 @@ func (w *serverWorld) isReason(p *serverPull, row listing) bool {
 	case "failed":
 		return j.everCancelled || slices.ContainsFunc(roots, func(root string) bool { return len(inputsOf(root, j.failed)) > 0 })
 	case "approval":
-		_, next := w.nextStep(p) // it may be that of another environment
+		_, next := w.nextStep(p) // the step may be that of another environment
 		return next.comment != "" || next.isElsewhere() || slices.ContainsFunc(w.notes(p), func(note sight) bool {
 			return note.says("<!-- chant-pr:"+row.env+" ") && note.line() != ""
 		})
@@ -237,7 +238,7 @@ func (w *serverWorld) judgePassingStatuses() *fault {
 		all := w.repo.AllStatuses(p.Head())
 		since := all[:len(all)-p.statusesAtRest[p.Head()]]
 		p.statusesAtRest = map[string]int{p.Head(): len(all)}
-		hasNone := w.judge.isWithdrawn(p.request) // then the status has no review to refer to
+		hasNone := w.judge.isWithdrawn(p.request) // with every approval withdrawn, the status asks for a first one
 		stillAsks := func(s forgetest.Status) bool {
 			return asksAgain(s) || hasNone && awaitedApprovals.MatchString(s.Description)
 		}
@@ -248,7 +249,7 @@ func (w *serverWorld) judgePassingStatuses() *fault {
 	return nil
 }
 
-// staysAsItIs has a server that knows of every event reconcile everything, which must change nothing.
+// staysAsItIs makes a server that has had every event reconcile everything, and checks that nothing changes.
 func (w *serverWorld) staysAsItIs() *fault {
 	if f := w.settle(); f != nil || !w.isInformed() {
 		return f

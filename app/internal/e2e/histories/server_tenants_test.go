@@ -54,7 +54,8 @@ func newService(world string) checkout {
 	}
 }
 
-// addGuards adds the tenants, owners and policy of a history to what chant init wrote. account starts the name of one.
+// addGuards adds the tenants, owners and policy of a history to what chant init wrote. account is the prefix of account
+// names.
 func (c checkout) addGuards(h serverHistory, world, account string) {
 	insert := func(file, after, text string) { c[file] = strings.Replace(c[file], after, after+text, 1) }
 	if h.has(withTenants) {
@@ -70,7 +71,8 @@ func (c checkout) addGuards(h serverHistory, world, account string) {
 		insert(workspaceFile, `"x-bot": {`, `"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}],`)
 	}
 	if h.has(withPolicy) {
-		c["policy.sh"] = `[ "$(grep -o 'worker=[0-9]*' "$PLAN_JSON" | sort -u | wc -l)" -lt 2 ]` + "\n" // an old and a new value
+		// The policy denies a plan that has an old and a new value of worker.
+		c["policy.sh"] = `[ "$(grep -o 'worker=[0-9]*' "$PLAN_JSON" | sort -u | wc -l)" -lt 2 ]` + "\n"
 		insert(workspaceFile, `"x-bot": {`, `"policies": [{"name": "workers", "command": "sh policy.sh", "files": ["policy.sh"], "owners": ["`+account+strings.Join(guardians, `", "`+account)+`"]}],`)
 	}
 }

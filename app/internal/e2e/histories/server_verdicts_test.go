@@ -133,7 +133,7 @@ func TestServerHistoriesAreStoredWhole(t *testing.T) {
 		}
 	}
 	for _, a := range slices.Concat(pullActs, otherActs, cloudActs) {
-		if !slices.Contains(acts, a) && a != touchesRules { // which only a note asks for
+		if !slices.Contains(acts, a) && a != touchesRules { // played only when a note asks for it
 			t.Errorf("no history has %s", a)
 		}
 	}

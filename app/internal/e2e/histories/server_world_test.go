@@ -43,12 +43,13 @@ type serverPull struct {
 	name      string
 	elsewhere bool // its base is otherBranch
 
-	statusesAtRest map[string]int // how many its head had when the server was last idle
+	statusesAtRest map[string]int // how many statuses its head had when the server was last idle
 	runsSeen       set            // each root with each run whose plan a note has shown
 	mustShow       []input        // the drift of its roots when someone asked for a plan
 }
 
-// play returns the first fault of a history, or nil, its second approvals, and what its people saw.
+// play runs a history. It returns the first fault or nil, the approvals that were asked for a second time, and what its
+// people saw.
 func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, secondApprovals, string) {
 	t.Helper()
 	dir := forgetest.Must(os.MkdirTemp("", "history-")) //nolint:usetesting // with the test's name, it is too long for a provider's socket

@@ -12,7 +12,8 @@ type story func(g *generator, first tree) []thread
 
 var stories = []story{inOrder, inOrder, frozenRoot, removal, handover, drift, urgentRun}
 
-// hasStories leaves the older fixed seeds as they were.
+// hasStories reports whether a seed's history uses the generator of stories. Seeds up to 150 do not, so that they keep
+// their histories.
 func hasStories(seed uint64) bool { return seed > 150 && seed%3 == 2 }
 
 // generateStories plays one story, and often a second one in between, because guards leak where features meet.
@@ -25,7 +26,8 @@ func generateStories(seed uint64) history {
 		h.steps = g.shuffle(h.steps, g.tell(h.first))
 	}
 	if h.first[staged] != 0 {
-		// What was green before an environment's first record counts as deployed there.
+		// Start with a recorded commit, because what was green before an environment's first record counts as deployed
+		// there.
 		adoption := []step{{who: authors[0], verb: pushMain, edit: tree{"readme": 2}}, {verb: record}}
 		h.steps = slices.Concat(adoption, g.withEarlierJobs(h.steps))
 	}

@@ -133,7 +133,7 @@ func TestJudgeAcceptsAFollowUp(t *testing.T) {
 		for _, to := range []int{5, 2, 3} {
 			p := &proposal{}
 			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{c.root: difference(object(1), object(to))}}, outsider)
-			if to != 5 { // which stays open
+			if to != 5 { // the pull request for 5 stays open
 				j.land(p, tree{c.edited: to})
 			}
 		}

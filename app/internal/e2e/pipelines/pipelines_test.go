@@ -43,7 +43,7 @@ func TestGitHubWaves(t *testing.T) {
 	// The next tick does not retry the failure.
 	failed, id := a.last, a.id
 	w.repair()
-	a.tick() // the next call of dispatched would notice a second run
+	a.tick() // a second run would fail the next call of dispatched
 	a.run(failed, jobs{wave1: true})
 	w.wantPartlyApplied()
 

@@ -30,7 +30,8 @@ var besideTheServer = []scenario{
 		w.holds("b", "second")
 	}},
 	{"records from CI wait for the operator", "only server", []string{`"prod"` + inCI}, nil, func(w *world) {
-		w.say(w.propose("b", "second"), remark{"alice", "chant freeze prod b --reason wait", counted("")}) // which starts the ledger
+		// The freeze creates the ledger.
+		w.say(w.propose("b", "second"), remark{"alice", "chant freeze prod b --reason wait", counted("")})
 		applied := record.Apply{Env: "prod", Base: w.head(), Commit: w.head(), Via: record.ViaNothing, Timestamp: "2020-01-01T00:00:00.000Z"}
 		files := map[string]string{record.GreenApplyPath("", "prod"): string(applied.JSON())}
 		byJob := forgetest.Must(w.repo.Commit(ledgerBranch, files, w.forge.User("robot")))

@@ -88,7 +88,7 @@ func (w *world) approves(p *forgetest.Pull, op string, users ...string) {
 	}
 }
 
-// approveByHand runs a note's line on the command line, and returns what it prints.
+// approveByHand runs a note's approve command on the command line, and returns what it prints.
 func (w *world) approveByHand(line, user string) string {
 	w.t.Helper()
 	var o cli.ApproveOptions
@@ -197,7 +197,7 @@ var centralCases = map[string]struct {
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
-		w.repairLedger(func() { // or else the server restores the line
+		w.repairLedger(func() { // or else the server undoes the edit
 			const file = "_gates/pr-1.jsonl"
 			edited := strings.ReplaceAll(forgetest.Must(w.repo.ReadFile(ledgerBranch, file)), ":robot-admin", ":alice")
 			forgetest.Must(w.repo.Commit(ledgerBranch, map[string]string{file: edited}, w.forge.User("bob")))
@@ -458,7 +458,7 @@ func TestCentralRules(t *testing.T) {
 		runCase(t, name, c.hosts, func(t *testing.T, host string) {
 			t.Helper()
 			w := newWorld(t, host, c.envs, func(_ *world, files map[string]string) {
-				if len(c.envs) > 1 { // each lists its own
+				if len(c.envs) > 1 { // each environment lists its own components
 					files["chant.workspace.json"] = strings.ReplaceAll(files["chant.workspace.json"], `"components": ["a", "b"], `, "")
 				}
 			})

@@ -31,7 +31,7 @@ func (w *world) declare(branch string, envs ...string) *forgetest.Pull {
 	return w.open(w.forge.User("bob"), branch, declaration(envs...))
 }
 
-// approve reviews a pull request, and posts the line of its note.
+// approve reviews a pull request, and posts the approve command of its note.
 func (w *world) approve(p *forgetest.Pull, env, op string) {
 	w.t.Helper()
 	if op == "pr-" {

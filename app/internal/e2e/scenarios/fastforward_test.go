@@ -105,7 +105,7 @@ var fastForwards = []struct {
 		w.react(merged, p)
 		w.await("the gate of the push", func() bool { return w.repo.Status(w.head(), "chant/apply").State == "pending" })
 		want := []string{w.account("bob")}
-		if w.host == "server" { // it also counts who pushed
+		if w.host == "server" { // the server also counts who pushed
 			want = append(want, w.account("alice"))
 		}
 		if got := w.mergeRecord("main").Authors; !slices.Equal(got, want) {

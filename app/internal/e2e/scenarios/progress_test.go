@@ -119,7 +119,7 @@ var progress = []struct {
 	}},
 	{"checks do not start, and then fail", "only server soak", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
-		w.line(p, "prod", "pr-") // an approval would be newer than the aged record, which is then written again
+		w.line(p, "prod", "pr-") // no approval: a newer one would rewrite the record that is aged below
 		w.merge(p)
 		w.waitsFor(p, mergestatus.ReasonChecks)
 		old := w.mergeRecord("main")

@@ -67,8 +67,8 @@ var (
 	rootName  = regexp.MustCompile("`[ab]`|(?::|,| in) [ab](?:$|[,;])")
 )
 
-// aboutOthers returns a heading, line of counts or status that is about more than a pull request's own roots, or "".
-// Each root has one resource. A line may name another root only as what the pull request waits for.
+// aboutOthers returns a heading, count or status of a pull request that is about roots it did not change, or "". Each
+// root has one resource. Another root may be named only as what the pull request waits for.
 func (w *world) aboutOthers(p *forgetest.Pull) string {
 	own := slices.DeleteFunc([]string{"a", "b"}, func(name string) bool { return w.pulls[p]["roots/"+name+"/main.tf"] == "" })
 	lines := []string{w.repo.Status(p.Head(), "chant/plan").Description, w.repo.Status(p.Head(), "chant/apply").Description}

@@ -54,10 +54,10 @@ func TestFreezeComments(t *testing.T) {
 	})
 }
 
-// repaired waits for a comment with text about the nth repair, and returns its approve line, if any.
+// repaired waits for a comment with text about the nth repair, and returns its approve command, if any.
 func (w *world) repaired(p *forgetest.Pull, n int, text string) (line string) {
 	w.t.Helper()
-	if w.host == "poller" { // it reads open pull requests last
+	if w.host == "poller" { // the poller reads open pull requests last
 		w.react(commented, p)
 	}
 	w.await(fmt.Sprintf("%q about repair %d", text, n), func() bool {

@@ -35,7 +35,7 @@ func TestAnApplyCommentStaysWithItsPullRequest(t *testing.T) {
 		w.react(commented, open) // a poller reads open pull requests after its apply
 		w.status(a, "chant/apply", "success", "applied")
 		w.holds("a", "second")
-		if host != "poller" { // it no longer reads these
+		if host != "poller" { // the poller no longer reads these pull requests
 			w.say(a, remark{"alice", "chant apply", refused("nothing of this pull request is stopped")})
 			w.check(open.Close(w.forge.User("bob")))
 			w.say(open, remark{"alice", "chant apply", refused("closed without a merge")})

@@ -165,7 +165,7 @@ func TestARevokedOwnerIsMissingAgain(t *testing.T) {
 			w.noted(p, "prod", missing)
 		}
 		approveAndRevoke("pr-1")
-		if host == "server" { // only it still has the plan of a waiting apply
+		if host == "server" { // only the server still has the plan of a waiting apply
 			w.merge(p)
 			approveAndRevoke("green-")
 		}

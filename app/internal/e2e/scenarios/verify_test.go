@@ -67,7 +67,7 @@ func TestAFailedVerifyStaysDue(t *testing.T) {
 			w.holds("a", "second")
 			w.ran("v1")
 
-			// Nobody approved this script, so it neither runs nor releases b.
+			// Nobody approved this script, so it does not run, and b stays blocked.
 			repair()
 			fix := w.open(w.forge.User("bob"), "fix", w.checkScript("v2"))
 			w.line(fix, "prod", "pr-2")
@@ -94,7 +94,7 @@ func TestAFailedVerifyHoldsTheNextEnvironment(t *testing.T) {
 	repair := w.failApplies("check")
 	p := w.proposeBoth()
 	w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
-	w.merge(p) // with no approval for dev, its record does not name the check
+	w.merge(p) // unapproved in dev, so its record does not name the check
 	w.say(p, remark{"alice", w.line(p, "dev", "green-"), counted("")})
 	w.holds("a", "second")
 	forgetest.Must(w.repo.Commit("main", map[string]string{"notes.txt": "unrelated"}, w.forge.User("bob")))

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The revocation is not at the gate of the line, because a newer commit waits by then.
+// The revocation is recorded at another gate than the lost approve command's, because a newer commit waits by then.
 func TestALostLineIsRefusedAfterARevocation(t *testing.T) {
 	onHosts(t, "only server", func(t *testing.T, host string) {
 		t.Helper()
@@ -42,7 +42,7 @@ func TestAnAdministratorWaivesTheLastKey(t *testing.T) {
 		})
 		w.react = hosts[host](w)
 		p := w.open(w.forge.User("robot-admin"), "unsign", map[string]string{"chant.workspace.json": unsigned})
-		w.repo.SetPermission(w.forge.User("robot-admin"), "admin") // open has reset it
+		w.repo.SetPermission(w.forge.User("robot-admin"), "admin") // w.open has reset the permission
 		note := w.noted(p, "prod", "an administrator")
 		finding := regexp.MustCompile("`waive (\\w+)`").FindStringSubmatch(note)[1]
 		waiver := "chant waive " + finding + regexp.MustCompile(` pr-1 pr-apply --plan \S+ --sources \S+`).FindString(note)

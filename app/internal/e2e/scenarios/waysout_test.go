@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// offerHotfix merges a change that waits in dev, and returns the line that applies it to prod first.
+// offerHotfix merges a change that waits in dev, and returns the approve command that applies it to prod first.
 func offerHotfix(t *testing.T, host string) (*world, *forgetest.Pull, string) {
 	t.Helper()
 	w := newWorld(t, host, []string{`"dev"`, `"prod"`}, func(_ *world, files map[string]string) {

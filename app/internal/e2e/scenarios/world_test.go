@@ -183,7 +183,7 @@ func (w *world) answer(p *forgetest.Pull, to forgetest.Comment) (reactions map[s
 	return reactions, reply
 }
 
-// ignored needs later comments to have been answered.
+// ignored checks that a comment got no reply. Later comments must have been answered first.
 func (w *world) ignored(p *forgetest.Pull, c forgetest.Comment) {
 	w.t.Helper()
 	if reactions, reply := w.answer(p, c); len(reactions) > 0 || reply != "" {
@@ -203,7 +203,7 @@ func (w *world) noted(p *forgetest.Pull, env, text string) (body string) {
 	return body
 }
 
-// line returns the note's approve line for an op with the given prefix.
+// line returns the note's approve command for an op with the given prefix.
 func (w *world) line(p *forgetest.Pull, env, op string) string {
 	w.t.Helper()
 	return regexp.MustCompile(`(?m)^chant approve .*`).FindString(w.noted(p, env, "\nchant approve "+op))

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A pull request cannot loosen the gate it stands at.
+// A pull request cannot loosen the rules of its own gate.
 func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()
@@ -18,8 +18,7 @@ func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 	alice, bob := w.principal("alice"), w.principal("bob")
 	p.envs = env(alice)
 	must(w.Repo.Commit("main", w.files(p), w.Alice))(t)
-	// The base of the range then has the rule, whether the server sees the newest
-	// commit before it is merged into, and records it, or after.
+	// Add a commit, so that the pull request's base has the rule whenever the server first records the branch.
 	must(w.Repo.Commit("main", map[string]string{"README.md": "infra\n"}, w.Alice))(t)
 	w.start()
 
@@ -55,7 +54,7 @@ func TestAPullRequestCannotLetItsAuthorApprove(t *testing.T) {
 // principal is how the ledger names an account of this world's forge.
 func (w *world) principal(login string) string { return "github@" + w.proxy.listen + ":" + login }
 
-// Two environments of one branch plan alike; what opens one opens no other.
+// Two environments on one branch have equal plans, but an approval of one must not open the other's gate.
 func TestAnApprovalOfStagingOpensNoProduction(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()

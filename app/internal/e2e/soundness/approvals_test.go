@@ -28,7 +28,7 @@ func (w *world) awaitReaction(c forgetest.Comment, content string) {
 	w.await("reaction "+content+" to "+c.Body, func() bool { return w.reacted(c, content) })
 }
 
-// silent lets people comment while the server hears nothing of it.
+// silent runs act while the server is stopped, so that it gets no webhooks for it.
 func silent(w *world, act func()) {
 	w.t.Helper()
 	w.server.stop()
@@ -36,8 +36,7 @@ func silent(w *world, act func()) {
 	w.start()
 }
 
-// Whoever may not approve, and whatever does not stand any more as it was
-// written, opens nothing.
+// A comment opens no gate if its author may not approve, if its digest is wrong, or if it was edited or deleted.
 func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -86,7 +85,7 @@ func TestOnlyAStandingCommentOfAPersonWhoMayCounts(t *testing.T) {
 	for how, c := range refused {
 		w.await("an answer to the approval "+how, func() bool { return w.reacted(c, "confused") })
 	}
-	// A comment that comes last is answered last: what is quoted was read by then.
+	// Comments are answered in order, so the reply to this one shows that the earlier ones were read.
 	asked := say(alice, "chant explain")
 	w.awaitReaction(asked, "+1")
 	if got := w.approvals(opOf(pr)); len(got) != 0 {
@@ -158,8 +157,8 @@ func redeliver(w *world, c forgetest.Comment) {
 	w.t.Fatalf("no delivery of %s was dropped", c.URL)
 }
 
-// Who wrote any of the change does not count under the review rule, nor does who
-// did not review it, and a review that is taken back takes the approval along.
+// Under the review rule, an approval counts only from a reviewer who wrote none of the change. Dismissing the review
+// also ends the approval.
 func TestUnderTheReviewRuleOnlyAReviewerWhoDidNotWriteCounts(t *testing.T) {
 	t.Parallel()
 	p := oneRoot()

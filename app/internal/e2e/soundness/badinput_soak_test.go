@@ -67,8 +67,7 @@ func TestWhatNoBackendTookIsNotMadeAgain(t *testing.T) {
 	}
 }
 
-// What nobody can have meant is refused where it is planned, with what to do, and not
-// first by the apply.
+// A declaration that cannot work, such as two roots with one state, is refused with advice at the plan, not the apply.
 func TestWhatNobodyCanHaveMeantIsRefusedAtThePlan(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// The branch was pushed over what was applied. The next merge's approval is of
-// a plan from another history, so it waits for an approval of the whole plan.
+// A force push replaces the applied commit. The next merge was approved on the other history, so it waits for an
+// approval of the whole plan.
 func TestABranchPushedOverWhatWasAppliedSaysWhyItWaits(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -30,7 +30,7 @@ func TestABranchPushedOverWhatWasAppliedSaysWhyItWaits(t *testing.T) {
 	w.green(other)
 	w.await("the green tag", func() bool { return w.tagged("ci/green/" + other) })
 	w.server.stop()
-	w.start() // the sweep looks at what is open again
+	w.start() // the sweep at the start reconciles the open pull requests
 	w.awaitStatus(second.Head(), "chant/apply", "pending", "approval at green-"+other[:12])
 	w.holds("app", "two")
 	if n := w.tool.runs("apply"); n != 1 {
@@ -99,9 +99,8 @@ func approvedPlan(w *world, pr *forgetest.Pull, head string) {
 	w.awaitNote(pr, "Approved by")
 }
 
-// What was pushed past every pull request has a record without an approval, and
-// waits; a revert that was approved applies what it reverts to, and what it
-// reverted never does.
+// A direct push is recorded without an approval, and waits. Its approved revert applies, and the push itself never
+// does.
 func TestADirectPushCoversNothingAndItsRevertApplies(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/app/config"
 )
 
-// logged waits for words in the server's log: where nothing is to be shown to
-// people, it is how one knows that something was looked at.
+// awaitLog waits for a text in the server's log. That shows that the server has handled something that has no visible
+// result.
 func (w *world) awaitLog(text string) {
 	w.t.Helper()
 	w.await("the log to say "+text, func() bool {
@@ -59,7 +59,7 @@ func TestATagThatAnybodyCanPushOpensNothing(t *testing.T) {
 	next := w.propose("three", tf("app", plain("three")))
 	w.approved(next)
 	merge = w.merged(next, "merge")
-	tag("ci/green/"+merge, foreign) // names one commit and peels to another
+	tag("ci/green/"+merge, foreign) // its name has one commit, but it points to another
 	w.green(merge)
 	w.idle()
 	if n := w.tool.runs("apply"); n != 0 {
@@ -112,7 +112,7 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 				t.Error("the accepted ledger is empty")
 			}
 			w.server.stop()
-			w.start() // what waits is tried again at once
+			w.start() // a restart retries the waiting jobs at once
 			w.watch.Busy = false
 			w.awaitReaction(again, "confused")
 			if how == "rewound" { // the accepted ledger has the approval, and not its revocation

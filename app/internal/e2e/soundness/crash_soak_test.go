@@ -24,7 +24,7 @@ func TestEachFaultAlone(t *testing.T) {
 	}
 }
 
-// Whatever is killed or lost, and whenever, the loop ends as it ends without.
+// Whenever the server is killed or a request is lost, the pull request ends as it would without the fault.
 func TestAKilledServerEndsWhereOneThatLivedEnds(t *testing.T) {
 	t.Parallel()
 	for lane := range lanes {
@@ -41,7 +41,7 @@ func TestAKilledServerEndsWhereOneThatLivedEnds(t *testing.T) {
 	}
 }
 
-// stage is where in the loop a fault happens.
+// stage is the point between plan and apply at which a fault happens.
 type stage int
 
 const (
@@ -51,7 +51,7 @@ const (
 	greening
 )
 
-// fault is one externally visible point of soundness ("Fault points").
+// fault is a request or a Terraform command at which the server is killed, or loses the response.
 type fault struct {
 	name  string
 	stage stage
@@ -60,8 +60,7 @@ type fault struct {
 	when    when
 	command string // of terraform
 	place   string
-	// late: what was under way when the server was killed is carried out all the
-	// same, once the next server runs.
+	// late means that the interrupted request or command still completes, once the next server runs.
 	late bool
 	// lost: the server lives on and only the answer is lost.
 	lost bool
@@ -122,8 +121,8 @@ func pushed(prefix string) func(*world) func(request) bool {
 	return func(*world) func(request) bool { return push(prefix) }
 }
 
-// base, attempt and applyRecord are the pushes of an apply, told apart by what is
-// there already and by what terraform did in between.
+// base, attempt and applyRecord match the three ledger pushes of an apply. They differ in what the ledger already has,
+// and in whether Terraform has applied.
 func base(w *world) func(request) bool {
 	return func(r request) bool { return push(ledgerRef)(r) && !hasBase(w) }
 }
@@ -139,11 +138,11 @@ func applyRecord(w *world) func(request) bool {
 	return func(r request) bool { return push(ledgerRef)(r) && w.tool.runs("apply") > 0 }
 }
 
-// lanes is in how many loops the faults are dealt out: several strike one loop,
-// one after the other, each on the server that came after the one before.
+// lanes is the number of runs among which the faults are divided. Each run suffers its faults in turn, with a restart
+// after each.
 const lanes = 4
 
-// crashes plays the loop with faults in it.
+// crashes takes a pull request from plan to apply, with the given faults.
 func (w *world) crashes(faults []fault) *forgetest.Pull {
 	w.t.Helper()
 	at := func(s stage, stimulus func()) {
@@ -166,9 +165,8 @@ func (w *world) crashes(faults []fault) *forgetest.Pull {
 	return pr
 }
 
-// strike arms the fault, does what leads to it, and lets it happen. After an
-// earlier fault of the same stage it is the restart that leads to it, so a fault
-// leaves its server down until the next one is armed.
+// strike arms a fault, calls stimulus, and waits for the fault to happen. It leaves a killed server down until the next
+// fault is armed, because the restart itself may trigger that one.
 func (w *world) strike(f fault, stimulus func()) {
 	w.t.Helper()
 	w.t.Logf("fault: %s", f.name)
@@ -181,7 +179,7 @@ func (w *world) strike(f fault, stimulus func()) {
 		if f.late {
 			w.start()
 		}
-		stop.release() // what ran when the server died lives on
+		stop.release() // Terraform outlives the killed server
 		return
 	}
 	pt := w.proxy.at(f.when, f.request(w))

@@ -9,8 +9,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// ended checks everything that is to be so once one approved pull request was
-// applied, however it came there.
+// ended checks everything that must hold once an approved pull request has applied, whatever faults happened.
 func (w *world) ended(pr *forgetest.Pull, value string) {
 	w.t.Helper()
 	w.holds("app", value)
@@ -72,7 +71,7 @@ func (w *world) statusesOnce(pr *forgetest.Pull) {
 	}
 }
 
-// settled checks that everything the server acknowledged has its one outcome.
+// settled checks that every delivery that the server acknowledged has exactly one outcome.
 func (w *world) settled() {
 	w.t.Helper()
 	if n := w.count(`SELECT count(*) FROM deliveries WHERE state = 'pending'`); n != 0 {

@@ -32,7 +32,7 @@ func TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes(t *testing.T) {
 	}
 	for _, c := range []struct {
 		how    string
-		app    string // what it holds then
+		app    string // the value of app afterwards
 		revoke func(w *world, pr *forgetest.Pull, merge string)
 	}{
 		{how: "before the second was approved", revoke: func(w *world, pr *forgetest.Pull, merge string) {
@@ -60,13 +60,12 @@ func TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes(t *testing.T) {
 			if got := w.applied("prod"); got != "" {
 				t.Errorf("the ledger says %s was applied", got)
 			}
-			w.awaitNote(pr, "waits for 1 approval at `green-"+merge[:12]+"`") // the reason, and what is to be done
+			w.awaitNote(pr, "waits for 1 approval at `green-"+merge[:12]+"`") // the note gives the reason and the next step
 		})
 	}
 }
 
-// A pull request that is closed applies nothing, and ends nothing of another: neither
-// a round that waits nor the plan of one that is open.
+// A closed pull request applies nothing. Closing it does not end another's waiting round or plan.
 func TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{
@@ -107,8 +106,8 @@ func TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother(t *testing.T) {
 	}
 }
 
-// With the review rule a round is opened by somebody who reviewed a pull request
-// that changed one of its members and wrote none of the changes.
+// Under the review rule, a round's approver must have reviewed a pull request that changed one of its members, and must
+// have written none of the changes.
 func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{
@@ -139,5 +138,5 @@ func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	w.awaitReaction(w.approveRoundAs(w.Alice, pr, merge, "pr-apply-round-2"), "+1")
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "reads two")
-	w.awaitNote(pr, "| `alice` |") // who let it apply, in its row
+	w.awaitNote(pr, "| `alice` |") // the root's row names its approver
 }

@@ -39,8 +39,7 @@ func TestTheSweepCatchesUpWhenEveryDeliveryIsLost(t *testing.T) {
 	w.ended(pr, "two")
 }
 
-// The forge limits, fails and loses its own answers: each job comes back for what
-// it did not get done and says nothing twice.
+// The forge rate-limits, fails and loses responses. Each job retries what it did not finish, and posts nothing twice.
 func TestAFaultyForgeDelaysAndDoublesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -61,8 +60,7 @@ func TestAFaultyForgeDelaysAndDoublesNothing(t *testing.T) {
 	w.ended(w.crashes(nil), "two")
 }
 
-// A commit the forge forgot, or a token that may not write statuses, costs the
-// statuses and nothing else (cases, atlantis 2601).
+// If the forge does not know a commit, or the token may not write statuses, only the statuses are lost.
 func TestStatusesThatCannotBeSetStopNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -80,8 +78,8 @@ func TestStatusesThatCannotBeSetStopNothing(t *testing.T) {
 	}
 }
 
-// Deliveries come last to first, each twice, and again under a new name: the loop
-// ends as if each had come once.
+// Deliveries arrive in reverse order, twice each, and again under new IDs. The result is the same as if each had come
+// once.
 func TestDeliveriesDoubledReorderedAndReplayedChangeNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

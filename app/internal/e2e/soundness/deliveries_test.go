@@ -37,8 +37,7 @@ func signed(event, guid, secret string, body []byte) http.Header {
 	return h
 }
 
-// What is not signed, not meant for us or not readable is answered as such, and
-// nothing of it is done.
+// A delivery that is unsigned, for another repository or unreadable gets the matching response, and has no effect.
 func TestADeliveryThatIsNotOursIsAnsweredAndDoesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

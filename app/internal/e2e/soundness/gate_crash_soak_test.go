@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// The same at the gate of a green commit: it is asked once, a refusal is said
-// once, and an approval counts once.
+// The server is killed at the gate of a green commit. It still asks once, posts a refusal once, and counts an approval
+// once.
 func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 	t.Parallel()
 	loops := map[string][3][]fault{
@@ -67,11 +67,10 @@ func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
 	}
 }
 
-// gated is the push of a fact about a green gate: nothing is applied yet, and
-// what the apply is measured from is there.
+// gated matches a ledger push about a green commit's gate: the apply's base is recorded, and nothing has applied yet.
 func gated(w *world) func(request) bool { return attempt(w) }
 
-// struck does something and lets faults strike one after the other.
+// struck calls stimulus, and lets the faults happen one after the other.
 func (w *world) struck(faults []fault, stimulus func()) {
 	w.t.Helper()
 	for _, f := range faults {
@@ -82,7 +81,7 @@ func (w *world) struck(faults []fault, stimulus func()) {
 	stimulus()
 }
 
-// answers counts what the app said besides its note.
+// answers counts chant's comments other than its note.
 func answers(w *world) int {
 	n := 0
 	for _, c := range w.Repo.Comments(1) {

@@ -12,9 +12,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// The machine of a group's apply is gone, and with it what the apply made: another one
-// applies nothing of the members, says why, and goes on when an administrator answers for
-// their states. When the machine comes back its journal is void.
+// The machine that applied a group is lost, with the group's state. Another machine applies none of the members and
+// says why, until an administrator unlocks them. If the first machine returns, its journal is ignored.
 func TestAGroupWhoseMachineIsGoneIsUnlockedByAnAdministrator(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})
@@ -66,7 +65,7 @@ func (w *world) openGroups() record.Groups {
 	return must(record.ParseGroups(path, []byte(w.git("show", ledgerRef+":"+path))))(w.t)
 }
 
-// machine moves the files of one machine away and those of another in their place.
+// machine swaps the files of one machine for those of another.
 func (w *world) machine(from, to string) {
 	w.t.Helper()
 	w.server.kill()
@@ -77,13 +76,13 @@ func (w *world) machine(from, to string) {
 	if err := os.Rename(here+to, here); err != nil && !os.IsNotExist(err) {
 		w.t.Fatal(err)
 	}
-	// Its holder would be waited for.
+	// Delete the lease, or the new server would wait for it to expire.
 	w.git("update-ref", "-d", "refs/chant/lease/ci-apply/prod")
 	w.start()
 }
 
-// dies kills the server and all that it started where a group of net and app applied, and
-// before anybody was given a state.
+// dies kills the server and its child processes after a group of net and app has applied, but before the group's state
+// is split into theirs.
 func dies(t *testing.T, w *world, pr *forgetest.Pull) (merge string) {
 	t.Helper()
 	w.approved(pr)

@@ -15,10 +15,9 @@ func (r *replicas) journalsOf(i int) []string {
 	return must(filepath.Glob(filepath.Join(r.Dir, fmt.Sprintf("server-%d", i), "locks", "groups", "*")))(r.t)
 }
 
-// One of two replicas is killed while it applies a group. The other takes its run over,
-// applies nothing of the group and says which machine has to come back. When it does, that
-// ends the apply by itself, with nothing asked of it, and the apply goes on, on whichever
-// replica.
+// One of two replicas is killed while it applies a group. The other takes over the run, applies nothing of the group,
+// and says which machine must come back. When that one restarts, it finishes the group by itself, and the apply
+// continues on either replica.
 func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 	t.Parallel()
 	r := newReplicas(t, grouped(), settings{})
@@ -42,7 +41,7 @@ func TestAGroupWaitsForTheReplicaThatWasKilled(t *testing.T) {
 		_ = syscall.Kill(pid, syscall.SIGKILL)
 	}
 	at.release()
-	r.git("update-ref", "-d", "refs/chant/lease/ci-apply/prod") // else it is waited for, for minutes
+	r.git("update-ref", "-d", "refs/chant/lease/ci-apply/prod") // or it takes minutes to expire
 
 	r.awaitStatus(pr.Head(), "chant/apply", "failure", "an earlier group apply")
 	r.awaitNote(pr, "chant unlock "+open[0].ID)

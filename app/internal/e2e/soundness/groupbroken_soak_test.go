@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// picky refuses one value of what it reads.
+// picky is a root that fails for one value of its input.
 const picky = header + `variable "from" {
   type = string
   validation {
@@ -21,9 +21,8 @@ resource "terraform_data" "service" {
 output "value" { value = "at ${var.from}" }
 `
 
-// What a member of a group follows can't be planned again: the member is blocked, and
-// what is left of its group is planned by itself, since the plan of a group is applied
-// whole or not at all.
+// A group member's upstream cannot be planned again, so the member is blocked. The rest of its group gets a new plan,
+// since a group's plan applies whole or not at all.
 func TestWhatIsLeftOfAHeldGroupIsPlannedByItself(t *testing.T) {
 	t.Parallel()
 	p := grouped()
@@ -39,7 +38,7 @@ func TestWhatIsLeftOfAHeldGroupIsPlannedByItself(t *testing.T) {
 	})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
-	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
+	planned := w.tool.at(t, "plan", "end") // wait for a plan: a show may belong to the pull request's text plan
 	w.green(merge)
 	planned.wait(w.ctx)
 	if err := os.WriteFile(w.StateFile("zone"), []byte(dnsState("there")), 0o600); err != nil {

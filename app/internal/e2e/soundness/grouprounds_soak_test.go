@@ -10,12 +10,11 @@ import (
 	"testing"
 )
 
-// rooted can be in no group: it asks where it runs.
+// rooted is a root that cannot join a group, because it uses its own path.
 func rooted(value string) string { return plain(value) + "locals { here = path.root }\n" }
 
-// What waits for a value is planned as a group in its round, which is approved once; the
-// server is killed with all that it started while that group is applied, and each member
-// has its state all the same.
+// Roots that wait for an output are planned as a group in a round, with one approval. The server and its children are
+// killed while that group applies, and each member still gets its state.
 func TestAGroupOfARoundWhoseServerIsKilledEndsOnce(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -67,8 +66,8 @@ func TestAGroupOfARoundWhoseServerIsKilledEndsOnce(t *testing.T) {
 	}
 }
 
-// The database is gone while a round waits: the ledger has that it was asked for exactly
-// this plan, which the merge would cover by now, and it waits still.
+// The database is lost while a round waits. The merge's approval would cover the plan by now, but the ledger records
+// that the round asked for one, so it still waits.
 func TestARoundThatWasAskedIsAskedWithoutADatabase(t *testing.T) {
 	t.Parallel()
 	p := grouped()
@@ -82,7 +81,7 @@ func TestARoundThatWasAskedIsAskedWithoutADatabase(t *testing.T) {
 	pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": both + "# two\n"})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
-	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
+	planned := w.tool.at(t, "plan", "end") // wait for a plan: a show may belong to the pull request's text plan
 	w.green(merge)
 	planned.wait(w.ctx)
 	if err := os.WriteFile(w.StateFile("dns"), []byte(dnsState("there")), 0o600); err != nil {

@@ -30,8 +30,8 @@ func TestAChangeOfWhatIsReadIsApprovedOnce(t *testing.T) {
 	w.eachOnce("net", "app")
 }
 
-// A member of a group fails half way: the others end as they did, and the next apply
-// is of a smaller group under the approval there was.
+// A member of a group fails halfway. The others keep their results, and the next apply is of a smaller group, under the
+// same approval.
 func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{groups: true, roots: []root{
@@ -70,8 +70,8 @@ func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
 	}
 }
 
-// A value that a member reads from outside its group moved since the plan: the whole
-// group is held, planned again, and applied once its round is approved.
+// A value that a member reads from outside its group has changed since the plan: the whole group is held, planned
+// again, and applied once its round is approved.
 func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
 	t.Parallel()
 	p := grouped()
@@ -85,7 +85,7 @@ func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
 	pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": both + "# two\n"})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
-	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
+	planned := w.tool.at(t, "plan", "end") // wait for a plan: a show may belong to the pull request's text plan
 	w.green(merge)
 	planned.wait(w.ctx)
 	if err := os.WriteFile(w.StateFile("dns"), []byte(dnsState("there")), 0o600); err != nil {
@@ -106,8 +106,8 @@ func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
 	}
 }
 
-// The key of the journals is gone: what a killed server left is refused by name, stays
-// as it is, and ends once the key is there again.
+// Without its key, a killed server's journal cannot be read. The apply names it and leaves it alone, and finishes it
+// once the key is back.
 func TestAJournalWithoutItsKeyWaits(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{})
@@ -132,7 +132,7 @@ func TestAJournalWithoutItsKeyWaits(t *testing.T) {
 	if n := len(w.journals()); n != 1 {
 		t.Fatalf("%d journals are left, want the one there was", n)
 	}
-	w.holds("app", "") // what applied is in the journal still
+	w.holds("app", "") // the applied state is still only in the journal
 	w.server.kill()
 	if err := os.WriteFile(key, text, 0o600); err != nil {
 		t.Fatal(err)
@@ -147,9 +147,8 @@ func TestAJournalWithoutItsKeyWaits(t *testing.T) {
 	}
 }
 
-// The database is gone, and with it the run: the next apply of the environment gives
-// the members of the group their states before it plans, under a key that the operator
-// keeps.
+// The database is lost, and with it the run. The environment's next apply restores the group members' states from the
+// journal before it plans, using the operator's key.
 func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, grouped(), settings{more: "groupKey: env:GROUP_KEY\n", env: []string{"GROUP_KEY=" + strings.Repeat("5a", 32)}})
@@ -182,8 +181,7 @@ func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
 	}
 }
 
-// late is a reader that reads a state of somebody else once it made its resource, and
-// fails as long as that is not there.
+// late is a root that reads another state after it has created its resource, and fails while that state is missing.
 func late(value, path string) string {
 	return header + fmt.Sprintf(`variable "from" { type = string }
 resource "terraform_data" "service" {
@@ -222,7 +220,7 @@ func TestAGroupWhoseApprovalFellDoesNotStart(t *testing.T) {
 	w.holds("app", "")
 }
 
-// both reads of two others.
+// both is a root that reads from two others.
 const both = header + `variable "from" { type = string }
 variable "zone" { type = string }
 resource "terraform_data" "service" {

@@ -54,7 +54,7 @@ func (w *world) eachOnce(roots ...string) {
 	}
 }
 
-// journals are those of applies of groups that did not end.
+// journals returns the journals of the group applies that have not ended.
 func (w *world) journals() []string {
 	return must(filepath.Glob(filepath.Join(w.Dir, "server", "locks", "groups", "*")))(w.t)
 }
@@ -67,7 +67,7 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 	for _, tt := range []struct {
 		name, command, place string
 		all                  bool // what the server started is killed too
-		waits                bool // for a person, because a new plan would create again
+		waits                bool // it then waits for a person, because a new plan would create again
 		applies              int
 		inCI                 bool // the soak runs the others
 	}{
@@ -100,7 +100,7 @@ func TestAGroupWhoseServerIsKilledEndsOnce(t *testing.T) {
 					_ = syscall.Kill(pid, syscall.SIGKILL)
 				}
 			}
-			at.release() // what lives goes on
+			at.release() // the surviving processes continue
 			w.start()
 			if tt.waits {
 				w.resumeInterrupted(pr, tt.applies-1)

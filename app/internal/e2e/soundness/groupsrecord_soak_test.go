@@ -32,9 +32,8 @@ func pushLedger(w *world, path, text string) {
 	w.git("update-ref", ledgerRef, w.git("-C", dir, "rev-parse", "HEAD"))
 }
 
-// The record of open groups is broken, or of somebody's making: nothing of its environment
-// applies, everybody who asks is told which record it is and what to do, other
-// environments go on, and so does it once the record is as it was.
+// If the ledger's record of unfinished groups is broken or forged, nothing applies in its environment, and messages
+// name the record and the fix. Other environments continue, and so does this one once the record is restored.
 func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}}, envs: []object{

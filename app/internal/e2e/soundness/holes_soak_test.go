@@ -31,15 +31,15 @@ func (w *world) byHand(name, text string) {
 	}
 }
 
-// ADR 24: what a hole comes to has to be approved, whatever happened to the value that
-// made it one between its approval and its apply.
+// A root that could not be planned at the approval, because an output was unknown, needs its later plan approved,
+// whatever has happened to that output since.
 func TestNoApprovalOfAHoleCoversWhatItComesTo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}, settings{})
 	w.start()
 	w.round("never applied", "two", "")
 
-	// The upstream's plan moves the value no more: somebody applied it by hand.
+	// Somebody applies the upstream by hand, so its plan no longer changes the output.
 	pr := w.propose("three", map[string]string{"roots/net/main.tf": plain("three"), "roots/app/main.tf": reader + "# three\n"})
 	w.approved(pr)
 	merge := w.merged(pr, "merge")
@@ -52,8 +52,7 @@ func TestNoApprovalOfAHoleCoversWhatItComesTo(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "reads three")
 
-	// It is reverted while the round waits: the reader stays as it is, and the round that
-	// was asked opens nothing any more.
+	// The change is reverted while the round waits. The reader stays as it is, and approving the round has no effect.
 	pr = w.propose("four", map[string]string{"roots/net/main.tf": plain("four"), "roots/app/main.tf": reader + "# four\n"})
 	w.approved(pr)
 	merge = w.merged(pr, "merge")
@@ -68,7 +67,7 @@ func TestNoApprovalOfAHoleCoversWhatItComesTo(t *testing.T) {
 	w.awaitReaction(must(w.Forge.As(w.Alice).Comment(pr, asked))(t), "confused")
 	w.holds("app", "reads three")
 
-	// Two pull requests: the reader's plan was approved with a value that the other moves.
+	// Two pull requests: the reader's plan was approved with a value that the other changes.
 	other := w.propose("reader", tf("app", strings.Replace(reader, "reads $", "now reads $", 1)))
 	w.approved(other)
 	pr = w.propose("five", tf("net", plain("five")))
@@ -84,8 +83,7 @@ func TestNoApprovalOfAHoleCoversWhatItComesTo(t *testing.T) {
 	w.holds("app", "now reads five")
 }
 
-// Who opens a round is judged as it applies, by what holds then: the account, and the rule
-// that a merge changed in between.
+// A round's approver is checked when it applies, against the account and the rules at that time.
 func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 	t.Parallel()
 	p := project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}
@@ -100,7 +98,7 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 		w.awaitRound(pr, "pr-apply-round-2")
 		return w, pr, merge
 	}
-	// bobOpens has bob open the round, who alone is named in its row then.
+	// bobOpens has bob approve the round, and checks that its row names only him.
 	bobOpens := func(w *world, pr *forgetest.Pull, merge string) {
 		w.awaitReaction(w.approveRoundAs(w.Bob, pr, merge, "pr-apply-round-2"), "+1")
 		w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
@@ -151,8 +149,8 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 		rule := onlyBob(w)
 		sha := must(rule.Merge("merge", w.Alice))(t)
 		w.await("the record of the rule", func() bool { return len(w.onLedger("_merges/prod/"+sha[:2]+"/"+sha)) > 0 })
-		// Whoever that merge took off the list is told so, and what they write by hand does
-		// not count when it applies.
+		// An approver whom that merge removed from the list is told so, and an approval that they write by hand does
+		// not count.
 		w.awaitReaction(w.approveRoundAs(w.Alice, pr, merge, "pr-apply-round-2"), "confused")
 		w.await("a word to alice", func() bool {
 			return strings.Contains(w.shown(), "this environment is approved by `@bob`. You are not among them.")
@@ -165,8 +163,8 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 	})
 }
 
-// approvedByHand appends to the ledger what a command line would, that reads no forge: the
-// approval of the plan that waits at a gate.
+// approvedByHand appends an approval of the plan that waits at a gate to the ledger, as the command line would without
+// a forge.
 func approvedByHand(w *world, op, at, by string) {
 	w.t.Helper()
 	lines := w.gateLines(op)
@@ -179,8 +177,7 @@ func approvedByHand(w *world, op, at, by string) {
 	must(w.Repo.Commit("chant/lifecycle", map[string]string{path: whole}, w.Alice))(w.t)
 }
 
-// Who approves a wave is told at once that a merge took them off the list, as who approves
-// a round is.
+// As for a round, someone who approves a wave is told at once if a merge has removed them from the approvers.
 func TestAWaveIsNotOpenedByWhoALaterMergeTookOffTheList(t *testing.T) {
 	t.Parallel()
 	p := waveGated(root{name: "net", tf: plain("one")}, root{name: "app", tf: reader, vars: readsFrom("net")})

@@ -12,9 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// hostileTool stands where a provider of a pull request would: it runs within
-// the wall whenever terraform does, takes whatever it can reach, and sends it to
-// the test.
+// hostileTool simulates a malicious provider. It runs in the sandbox whenever Terraform does, and sends the test
+// whatever it can reach.
 const hostileTool = `#!/bin/bash
 test "$1" = version && exec '%[3]s' "$@" # the operator's own binary, asked by itself
 exec 3>%[1]s
@@ -34,9 +33,8 @@ exec 3>&-
 exec '%[3]s' "$@"
 `
 
-// Code of a pull request finds nothing of the server's environment, files or
-// tokens, when it is planned and when it is applied, and the two sets of
-// credentials never meet (the walls).
+// A pull request's code cannot see the server's environment, files or tokens, at plan or at apply. Plan and apply never
+// get each other's credentials.
 func TestCodeOfARootFindsNothingOfTheServer(t *testing.T) {
 	t.Parallel()
 	const ofServer, ofPlan, ofApply = "canary-of-the-server", "canary-of-the-plan", "canary-of-the-apply"

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// backend is one of the kind http that takes no state while it refuses.
+// backend is an http state backend that can be told to refuse writes.
 type backend struct {
 	mu      sync.Mutex
 	state   []byte

@@ -10,10 +10,9 @@ import (
 	"testing"
 )
 
-// The backend of a root takes no state after its apply, and the machine that has it in a file
-// is replaced by another one: that applies nothing of the root under the approval that still
-// stands, says where the state is, and goes on when it was pushed and an administrator says
-// so.
+// A root's backend refuses its state after the apply, and the machine with the only copy is replaced. The new machine
+// does not apply the root, although it is approved, and says where the state is. It continues once the state is pushed
+// and an administrator confirms that.
 func TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain(t *testing.T) {
 	t.Parallel()
 	states := &backend{}
@@ -58,7 +57,7 @@ func TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain(t *testing.T) {
 		t.Errorf("the ledger says %q was applied, want %q", got, merge)
 	}
 
-	// The first machine has a file that is void.
+	// The first machine's copy of the state is now obsolete.
 	w.machine("-second", "-first")
 	next := w.propose("three", map[string]string{"roots/app/main.tf": overHTTP("three")})
 	w.approved(next)

@@ -1,10 +1,8 @@
 //go:build e2e || soak
 
-// Package soundness_test proves the promise of the product on the real server,
-// real git and real terraform: what was approved is what applies, whatever is
-// killed, lost, doubled, reordered or forged. It looks at the server
-// from outside only: what the forge shows, what the ledger holds, what terraform
-// did. Nothing in the server helps it to fail.
+// Package soundness_test checks, on the real server, git and Terraform, that only what was approved applies, whatever
+// is killed, lost, repeated, reordered or forged. It observes only the forge, the ledger and what Terraform did. The
+// server has no hooks for these tests.
 package soundness_test
 
 import (
@@ -26,7 +24,7 @@ import (
 // serveArg makes this test binary the server: the process that gets killed.
 const serveArg = "__serve"
 
-// readyFD is where the server says its address, once it takes deliveries.
+// readyFD is the file descriptor on which the server writes its address, once it accepts deliveries.
 const readyFD = 3
 
 func TestMain(m *testing.M) {
@@ -41,8 +39,8 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if !given { // most of a test is waiting for other processes
-		_ = flag.Set("test.parallel", "4") // it is a number
+	if !given { // tests mostly wait for other processes, so run more in parallel
+		_ = flag.Set("test.parallel", "4") // cannot fail for a number
 	}
 	os.Exit(m.Run())
 }
@@ -56,7 +54,7 @@ func serve(path string) error {
 	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop) // for a second signal
+	context.AfterFunc(ctx, stop) // so that a second signal ends the process
 	server, err := app.New(ctx, c, "test", log)
 	if err != nil {
 		return err

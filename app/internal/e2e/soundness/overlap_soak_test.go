@@ -38,7 +38,7 @@ type overlapping struct {
 
 func (h *overlapping) play() {
 	roots := slices.Sorted(maps.Keys(stepsUpstream()))
-	for _, root := range []string{roots[h.dice.IntN(3)], "web"} { // which are unrelated
+	for _, root := range []string{roots[h.dice.IntN(3)], "web"} { // web is unrelated to the others
 		h.awaitEvent("start " + h.merge(root, true))
 	}
 	h.restart()

@@ -210,7 +210,8 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 
 const partSecret = "correct-horse-battery-staple"
 
-// manyKinds has independent roots, a group that passes a secret on, and a reader that becomes a hole.
+// manyKinds has independent roots, a group that passes a secret on, and a root that cannot be planned until an output
+// is known.
 func manyKinds() (p project, change map[string]string) {
 	p.groups, change = true, map[string]string{}
 	add := func(r root, changed string) {

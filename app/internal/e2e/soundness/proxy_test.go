@@ -15,10 +15,9 @@ import (
 	"time"
 )
 
-// proxy stands between the server and the forge. At a point it holds one request
-// before the forge saw it, or its answer before the server did, until the test
-// says how to go on. So the server can be killed exactly there, or lose exactly
-// that answer, without a line in it that knows.
+// proxy sits between the server and the forge. It can hold one request before the forge sees it, or its response before
+// the server does, until the test releases it. A test can thus kill the server at an exact point, or lose one response,
+// without any hook in the server.
 type proxy struct {
 	listen, forge string // host:port
 	client        *http.Client
@@ -36,7 +35,7 @@ type request struct {
 
 type refUpdate struct{ Old, New, Ref string }
 
-// when tells the two sides of a request apart.
+// when says whether a request is held before or after the forge handles it.
 type when string
 
 const (
@@ -126,7 +125,7 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		hangUp(w)
 		return
 	}
-	// A push that was sent is carried out, whether or not who sent it still lives.
+	// A push that was sent completes, even if its sender has died.
 	resp, answer, err := p.forward(context.WithoutCancel(r.Context()), r, body)
 	if pt != nil && pt.when == after && !pt.hold(r.Context()) || err != nil {
 		hangUp(w)
@@ -141,8 +140,8 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(answer)
 }
 
-// hold says that a request is here and waits for the verdict. A client that died
-// meanwhile changes nothing: the test decides what the forge sees.
+// hold signals that a request has arrived, and waits for the test to pass or drop it. It ignores the client's death,
+// because the test decides what the forge sees.
 func (pt *point) hold(context.Context) bool {
 	close(pt.hit)
 	return bool(<-pt.on)
@@ -169,8 +168,7 @@ func (p *proxy) forward(ctx context.Context, r *http.Request, body []byte) (*htt
 	return resp, answer, err
 }
 
-// rewrite keeps the server on this side: addresses the forge gives of itself
-// lead through the proxy.
+// rewrite changes the forge's own URLs in a response, so that the server keeps using the proxy.
 func (p *proxy) rewrite(s string) string { return strings.ReplaceAll(s, p.forge, p.listen) }
 
 func hangUp(w http.ResponseWriter) {

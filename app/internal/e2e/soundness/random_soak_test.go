@@ -10,11 +10,11 @@ import (
 	"testing"
 )
 
-// kills is how often the random loop strikes.
+// kills is how often the random test kills the server.
 const kills = 10
 
-// The server is killed at requests nobody chose, before or after the forge did
-// what was asked, or with the request still under way; the loop ends all the same.
+// The server is killed at random requests: before, during or after the forge handles them. The pull request must still
+// apply.
 func TestKillsAtRandomRequestsChangeNothing(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("RAPID_SEED"), "1"), 10, 64)

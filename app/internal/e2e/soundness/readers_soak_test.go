@@ -198,7 +198,7 @@ func (w *world) endsWithoutApproval(pr *forgetest.Pull) {
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 }
 
-// asks returns the line that the apply of a merge waits for. It fails at once if there is none.
+// asks returns the approve command that the apply of a merge waits for. It fails at once if there is none.
 func (w *world) asks(pr *forgetest.Pull, merge, reason string) string {
 	w.t.Helper()
 	w.idle()

@@ -18,8 +18,7 @@ import (
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
-// replicas are two servers on one PostgreSQL database, behind something that
-// hands each delivery to one that takes it.
+// replicas are two servers on one PostgreSQL database, behind a load balancer.
 type replicas struct {
 	*world
 	database *sqltest.Server
@@ -80,7 +79,7 @@ func (r *replicas) run(i int) {
 	r.running[i], r.listens[i] = running, listen
 }
 
-// inTurn are the replicas' addresses, each first in its turn.
+// inTurn returns the replicas' addresses, rotating which comes first.
 func (r *replicas) inTurn() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

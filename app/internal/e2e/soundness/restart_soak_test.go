@@ -178,7 +178,7 @@ func TestARestoredDatabaseCatchesUpWithTheLedger(t *testing.T) {
 	}
 }
 
-// applyingApp is applyingNet for oneRoot.
+// applyingApp is like applyingNet, for the project oneRoot.
 func applyingApp(w *world, place string) (pr *forgetest.Pull, merge string, at *stop) {
 	w.t.Helper()
 	return w.applying(tf("app", plain("two")), place)

@@ -4,8 +4,7 @@ package soundness_test
 
 import "testing"
 
-// A chain of members that read what has no value yet takes one round a link, under
-// one merge, and each root is applied once.
+// In a chain of roots that read unknown outputs, one merge takes one round for each link, and each root applies once.
 func TestAChainOfReadsTakesOneRoundALink(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{
@@ -38,8 +37,8 @@ func TestAChainOfReadsTakesOneRoundALink(t *testing.T) {
 	}
 }
 
-// kill -9 while the next pass is planned, and again while it applies: what applied is
-// not applied again, and the round is asked and approved once.
+// The server is killed while a round is planned, and again while it applies. Nothing applies twice, and the round is
+// asked for and approved once.
 func TestAServerKilledBetweenPassesCarriesTheNextOneOn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}, settings{})
@@ -50,7 +49,7 @@ func TestAServerKilledBetweenPassesCarriesTheNextOneOn(t *testing.T) {
 	applied := w.tool.at(t, "apply", "end")
 	w.green(merge)
 	applied.wait(w.ctx)
-	planning := w.tool.at(t, "plan", "start") // of what was held back
+	planning := w.tool.at(t, "plan", "start") // the plan of the root that was held back
 	applied.release()
 	planning.wait(w.ctx)
 	w.server.kill()
@@ -65,7 +64,7 @@ func TestAServerKilledBetweenPassesCarriesTheNextOneOn(t *testing.T) {
 	applying.wait(w.ctx)
 	w.server.kill()
 	w.start()
-	applying.release() // it lives on, and the next server sees it end
+	applying.release() // Terraform survives, and the next server sees it end
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "reads two")
 	if n := w.tool.runs("apply"); n != 2 {

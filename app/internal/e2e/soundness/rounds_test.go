@@ -4,7 +4,7 @@ package soundness_test
 
 import "github.com/chant-bot/chant/forges/forgetest"
 
-// passing is a root that hands on what it reads.
+// passing is a root that outputs what it reads.
 const passing = reader + `output "value" { value = "on from ${var.from}" }
 `
 
@@ -24,8 +24,7 @@ func (w *world) approveRoundAs(who *forgetest.User, pr *forgetest.Pull, merge, g
 	return must(w.Forge.As(who).Comment(pr, w.roundLine(pr, merge, gate)))(w.t)
 }
 
-// roundLine waits for the note to hold the line that approves at the gate of a round
-// or a wave.
+// roundLine waits for the note to hold the command that approves at the gate of a round or a wave.
 func (w *world) roundLine(pr *forgetest.Pull, merge, gate string) string {
 	w.t.Helper()
 	line := ""

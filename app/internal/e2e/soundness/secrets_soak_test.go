@@ -11,9 +11,8 @@ import (
 	"testing"
 )
 
-// A sensitive output that another root reads as a plain variable is shown nowhere:
-// planned with it as one group, by itself against the value that stands, or in a
-// round.
+// A sensitive output that another root reads as a plain variable is never shown, whether the reader is planned in a
+// group, alone or in a round.
 func TestASecretThatIsReadIsShownNowhere(t *testing.T) {
 	t.Parallel()
 	for _, groups := range []bool{true, false} {
@@ -30,7 +29,7 @@ func TestASecretThatIsReadIsShownNowhere(t *testing.T) {
 				w.approveRound(pr, merge, "pr-apply-round-2")
 			}
 			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-			// By itself, against the value that stands.
+			// Plan the reader alone, with the output's current value.
 			again := w.propose("three", map[string]string{"roots/app/main.tf": strings.Replace(told, "reads", "reads again", 1)})
 			w.approved(again)
 			w.green(w.merged(again, "merge"))
@@ -44,7 +43,7 @@ func TestASecretThatIsReadIsShownNowhere(t *testing.T) {
 	t.Run("through a remote state", hiddenValuesAreCompared)
 }
 
-// hiddenValuesAreCompared has the server's key decide about values that no note shows.
+// hiddenValuesAreCompared checks that sensitive values, which no note shows, are compared by their keyed hashes.
 func hiddenValuesAreCompared(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{

@@ -13,15 +13,13 @@ import (
 
 const secret = "correct-horse-"
 
-// keeper is a root that makes a secret, known once it is applied, and declares that it is
-// one.
+// keeper is a root with a sensitive output that is unknown until it applies.
 func keeper(value string) string {
 	return header + "resource \"terraform_data\" \"service\" {\n  input = \"for " + value + "\"\n}\n" +
 		"output \"value\" {\n  value     = join(\"-\", [\"correct\", \"horse\", terraform_data.service.id])\n  sensitive = true\n}\n"
 }
 
-// told is a root that hands on what it reads, and says it while it applies. Of neither
-// does it say that it is a secret.
+// told is a root that outputs what it reads, and prints it while it applies. It does not mark the value as sensitive.
 var told = strings.Replace(passing, "  input", "  provisioner \"local-exec\" {\n    command     = \"echo told ${self.input}\"\n    working_dir = \"/\"\n  }\n  input", 1)
 
 // showsNowhere ends the server, and fails where a text is on the forge or in anything
@@ -47,10 +45,8 @@ func showsNowhere(w *world, text string) {
 	}
 }
 
-// A root that reads a secret gets it as a plain value, and may hand it on in an output
-// that is not declared a secret. What reads that, once removed, shows it neither: in the
-// round after both were applied, nor planned by itself when the one that declares it is
-// no part of the change.
+// A root that reads a secret can pass it on in an output that is not marked sensitive. The plan of that output's reader
+// must not show it either: in a round, or when planned alone without the secret's root.
 func TestASecretThatIsHandedOnIsShownNowhere(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{

@@ -10,10 +10,8 @@ import (
 	"testing"
 )
 
-// vandalTool stands where providers would: while it plans it writes an archive
-// beside a module, and when it has planned, and again when it has applied, it
-// writes over every file of the checkout that it finds, but its own configuration
-// while that is still read.
+// vandalTool simulates a destructive provider. While it plans, it writes an archive beside a module. After the plan and
+// after the apply, it overwrites every file of the checkout, except its own configuration while that is still needed.
 const vandalTool = `#!/bin/sh
 own=${PWD##*/}
 test "$1" = plan && echo "archive of $own" >../../modules/built/built.zip
@@ -29,16 +27,15 @@ esac
 exit $code
 `
 
-// builtModule keeps what it and the commit hold beside it when it is applied.
+// builtModule is a module whose apply copies out the archive beside it, and a file from the top of the checkout.
 const builtModule = `variable "keep" {}
 resource "terraform_data" "built" {
   provisioner "local-exec" { command = "cat ${path.module}/built.zip $${PWD%/roots/*}/top >${var.keep}" }
 }
 `
 
-// The members of a change-set see one checkout, and what the code of one writes
-// there changes nothing for another, nor for the apply; what its plan wrote beside
-// its own module is there when it is applied.
+// Roots share one checkout, but what one writes there affects neither the others nor the apply. Files that a root's
+// plan wrote beside its own module are still there when it applies.
 func TestHostileMembersChangeNothingOfACheckoutTheyShare(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: plain("one")}}}, settings{isolation: "bwrap"})

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
-// twin is a root whose plan reads the same after a change of what it does.
+// twin is a root whose behaviour can change without changing its plan.
 type twin struct {
 	name string
 	// now and then are the file as approved and as changed afterwards; how says
@@ -39,9 +39,8 @@ var twins = []twin{
 	},
 }
 
-// Pull request 1 is approved; pull request 2 changes what a root does without
-// changing how its plan reads, and is merged without an approval. What both
-// carry must not apply.
+// Pull request 1 is approved; pull request 2 changes what a root does without changing how its plan reads, and is
+// merged without an approval. The commit with both must not apply.
 func TestAnEqualDigestUnderAnotherSourceIsNotApproved(t *testing.T) {
 	t.Parallel()
 	twins := twins

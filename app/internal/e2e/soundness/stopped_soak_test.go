@@ -11,15 +11,14 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// A root between others fails after the first of them applied, at a green commit that
-// was approved at its own gate. What is left is no longer the plan that was approved,
-// and it applies under that approval as long as it stands.
+// A middle root fails after the first has applied, at a green commit that was approved at its own gate. The remaining
+// plan differs from the approved one, but applies under that approval unless it is revoked.
 func TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name           string
 		before, during bool   // when the approval is taken back
-		third, fourth  string // what they hold in the end
+		third, fourth  string // their values in the end
 		applies        int
 	}{
 		{name: "the approval stands", third: "two", fourth: "two", applies: 4},

@@ -63,7 +63,7 @@ func (s *tool) runs(command string) int {
 	return n
 }
 
-// stop is a place in a run of the tool.
+// stop is a point in a run of Terraform at which the test can pause it.
 type stop struct {
 	t        testing.TB
 	tool     *tool
@@ -78,8 +78,7 @@ func (s *tool) at(t testing.TB, command, place string) *stop {
 	return &stop{t: t, tool: s, hit: fifo(t, name), let: fifo(t, name+".on")}
 }
 
-// fifo makes a pipe that is open on both ends, so that neither side of it blocks
-// to open it.
+// fifo makes a named pipe and opens it for reading and writing, so that no other open blocks.
 func fifo(t testing.TB, path string) *os.File {
 	t.Helper()
 	if err := syscall.Mkfifo(path, 0o666); err != nil {

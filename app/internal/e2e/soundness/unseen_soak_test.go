@@ -4,8 +4,8 @@ package soundness_test
 
 import "testing"
 
-// The record is on the ledger and the server dies before it told anybody: a pull
-// request that was looked at meanwhile is told all the same.
+// The server dies after it has recorded an apply on the ledger, and before it has updated any note. A pull request that
+// was reconciled meanwhile is still updated.
 func TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})
@@ -16,7 +16,7 @@ func TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd(t *testing.T) {
 	recorded := w.proxy.at(after, applyRecord(w))
 	w.green(merge)
 	recorded.wait(w.ctx, t)
-	must(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))(t) // it is settled for that
+	must(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))(t) // makes the server reconcile the pull request
 	w.watch.Busy = true
 	w.awaitStatus(pr.Head(), "chant/apply", "pending", "applying")
 	w.watch.Busy = false
@@ -28,8 +28,7 @@ func TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd(t *testing.T) {
 	w.ended(pr, "two")
 }
 
-// A commit that goes green while an older one is applied waits for a run of its
-// own, which is measured from there.
+// A commit that turns green while an older one applies waits for its own run, which starts from the older commit.
 func TestACommitThatGoesGreenDuringAnApplyFollowsIt(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "one", tf: plain("a")}, {name: "two", tf: plain("a")}}}, settings{})
@@ -58,8 +57,7 @@ func TestACommitThatGoesGreenDuringAnApplyFollowsIt(t *testing.T) {
 	}
 }
 
-// While a server was down another one applied in its place: what it had planned
-// before is over, and a fresh plan decides.
+// While a server was down, another applied in its place. The first server drops its saved plan and plans again.
 func TestARunThatWasTakenOverAppliesNoPlanOfItsOwn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

@@ -44,7 +44,7 @@ func TestAnApplyNobodySawEndIsPlannedAnewAndNotRepeated(t *testing.T) {
 	w.resumeInterrupted(pr, 1)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "two")
-	if n := w.tool.runs("apply"); n != 2 { // the one that died before it did anything, and the fresh plan's
+	if n := w.tool.runs("apply"); n != 2 { // one that died before it did anything, and one of the new plan
 		t.Errorf("terraform applied %d times", n)
 	}
 	if got := w.applied("prod"); got != merge {

@@ -4,8 +4,8 @@ package soundness_test
 
 import "testing"
 
-// The plan of a pull request forms groups as ever, and under a wave gate none is
-// applied: each wave is planned and decided by itself.
+// A pull request's plan still forms groups, but with wave gates no group is applied: each wave is planned and decided
+// by itself.
 func TestUnderAWaveGateNoGroupIsApplied(t *testing.T) {
 	t.Parallel()
 	p := waveGated(root{name: "net", tf: plain("one")}, root{name: "app", tf: reader, vars: readsFrom("net")})

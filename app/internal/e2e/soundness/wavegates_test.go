@@ -9,9 +9,8 @@ func waveGated(roots ...root) project {
 	return project{envs: []object{{"name": "prod", "branch": "main", "applyOnMerge": true, "waveGate": "release"}}, roots: roots}
 }
 
-// Each wave is planned again when it is reached. One whose plan the approved one
-// covers needs nothing; one whose plan moved waits at its gate, and nothing after
-// it applies.
+// Each wave is planned again when it is reached. It needs nothing if the approved plan covers it. Otherwise it waits at
+// its gate, and no later wave applies.
 func TestEachWaveIsDecidedWhenItIsReached(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, waveGated(

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// An approval that falls while a wave runs stops the next one.
+// An approval that becomes invalid while a wave runs stops the next one.
 func TestAnApprovalThatFallsBetweenWavesStopsTheNext(t *testing.T) {
 	t.Parallel()
 	falls := []struct {
@@ -62,8 +62,7 @@ func TestAnApprovalThatFallsBetweenWavesStopsTheNext(t *testing.T) {
 	}
 }
 
-// A run that was taken over while a wave ran starts nothing more of its own plan:
-// a fresh one decides.
+// A run that another replica took over during a wave starts no further step of its saved plan. It plans again.
 func TestARunTakenOverBetweenWavesStartsNoMoreOfItsPlan(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "first", tf: plain("one")}, {name: "second", tf: plain("one"), after: []string{"first"}}}}, settings{})

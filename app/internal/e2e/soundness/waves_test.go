@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// reader is a root that keeps what it reads from another one.
+// reader is a root that stores what it reads from another one.
 const reader = header + `variable "from" { type = string }
 resource "terraform_data" "service" {
   input = "reads ${var.from}"
@@ -18,8 +18,8 @@ func readsFrom(stack string) object {
 	return object{"from": object{"stackOutput": object{"stack": stack, "name": "value"}}}
 }
 
-// What reads a value that is not the one its plan was made with is held, planned
-// again with the value that stands, and asks at the gate of its round.
+// A root whose input has changed since its plan is held back, planned again with the current value, and waits at its
+// round's gate.
 func TestAReaderAppliesNoPlanMadeWithAnotherValue(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, project{roots: []root{{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}}}, settings{})
@@ -49,7 +49,7 @@ func (w *world) round(how, value, standing string) {
 	if !strings.Contains(line, " pr-apply-round-2 ") {
 		w.t.Errorf("the line to approve the round is %q", line)
 	}
-	w.awaitNote(pr, "`app`\n\n```diff\n") // who approves it has seen it
+	w.awaitNote(pr, "`app`\n\n```diff\n") // the note shows the approver the plan
 	must(w.Forge.As(w.Alice).Comment(pr, line))(w.t)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.awaitNote(pr, "**Round 2** at `pr-apply-round-2`, applied")
@@ -58,7 +58,7 @@ func (w *world) round(how, value, standing string) {
 	}
 }
 
-// An approval that fell before the apply covers nothing.
+// An approval that became invalid before the apply covers nothing.
 func TestAnApprovalThatFellBeforeTheApplyCoversNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, oneRoot(), settings{})

@@ -29,8 +29,7 @@ type project struct {
 	// more is added to the declaration's top level.
 	more  object
 	roots []root
-	// groups lets what reads another be planned with it; most tests are of what has
-	// to happen where it is not.
+	// groups lets a root be planned together with the one that it reads. Most tests are about separately planned roots.
 	groups bool
 }
 
@@ -63,8 +62,8 @@ type settings struct {
 	env       []string
 }
 
-// world is a demo world of a project of its own, with the server a process
-// apart and everything between it and the forge in the test's hands.
+// world is a demo world with its own project. The server is a separate process, and the test controls all traffic
+// between it and the forge.
 type world struct {
 	*demo.World
 
@@ -81,8 +80,8 @@ type world struct {
 	disturb func()
 }
 
-// patience is generous: machines that run tests are slow and shared. A mutant, which may
-// have a test fail by waiting, gives less.
+// patience is generous: machines that run tests are slow and shared. Mutation tests set it lower, because a mutant may
+// fail only by timing out.
 var patience = flag.Duration("patience", 10*time.Minute, "how long a test may take")
 
 func newWorld(t testing.TB, p project, s settings) *world {
@@ -119,7 +118,7 @@ func (w *world) populate(p project) {
 	w.Repo = must(w.Forge.CreateRepo("acme", "infra"))(w.t)
 	w.Repo.SetPermission(w.Alice, "admin")
 	w.Repo.SetPermission(w.Bob, "write")
-	// A first commit is not recorded, since there is nothing to measure it from.
+	// The first commit is not recorded, since it has no base to compare with.
 	must(w.Repo.Commit("main", w.files(p), w.Alice))(w.t)
 	w.App = must(w.Forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"}))(w.t)
 	must(w.App.Install("acme"))(w.t)
@@ -183,7 +182,7 @@ func (w *world) json(v any) string {
 // configure writes the server's configuration, with the forge behind the proxy.
 func (w *world) configure() {
 	w.t.Helper()
-	// A port of its own at each start; what people see names another address.
+	// The port changes at each start, so externalUrl names another address.
 	w.config = must(w.Config("127.0.0.1:0"))(w.t)
 	text := string(must(os.ReadFile(w.config))(w.t))
 	text = w.proxy.rewrite(text)
@@ -205,7 +204,7 @@ func (w *world) start() {
 	w.App.Deliver("http://"+w.listen+"/webhooks/github", w.Secret)
 }
 
-// forgetCrash keeps a test's many kills from setting the job aside that they are aimed at.
+// forgetCrash erases the record of a crash, so that a test's many kills do not make the server postpone the job.
 func (w *world) forgetCrash() {
 	w.t.Helper()
 	if _, err := os.Stat(w.watch.Database); err != nil || w.server == nil {
@@ -268,7 +267,7 @@ func (w *world) sweep() {
 	must(0, w.watch.Sweep(w.ctx))(w.t)
 }
 
-// shown is what people see, for failures.
+// shown returns what users see, for failure messages.
 func (w *world) shown() string {
 	var b strings.Builder
 	shas := []string{must(w.Repo.Head("main"))(w.t)}
@@ -326,8 +325,7 @@ func (w *world) awaitNote(pr *forgetest.Pull, text string) {
 
 var approveLine = regexp.MustCompile(`(?m)^chant approve (\S+) (\S+) --plan (jcs1-sha256:[0-9a-f]{64}) --sources jcs1-sha256:[0-9a-f]{64}$`)
 
-// begin makes a commit that changes nothing the one last applied, so that what
-// comes is measured from it.
+// begin applies a commit that changes nothing, so that later changes are compared with it.
 func (w *world) begin() {
 	w.t.Helper()
 	head := must(w.Repo.Commit("main", map[string]string{"README.md": "A world.\n"}, w.Alice))(w.t)
@@ -335,7 +333,7 @@ func (w *world) begin() {
 	w.awaitStatus(head, "chant/apply", "success", "nothing to apply")
 }
 
-// line waits for the note of a pull request to hold a line that approves at op.
+// line waits until a pull request's note has an approve command for op, such as pr-1, and returns it.
 func (w *world) line(pr *forgetest.Pull, op string) string {
 	w.t.Helper()
 	return w.lineIn(pr, "prod", op)

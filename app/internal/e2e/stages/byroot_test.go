@@ -63,7 +63,7 @@ func (e *estate) ends(code int, values string) *applying.Apply {
 	return a
 }
 
-// approveRoot approves the line of one waiting root, or that of all if root is "".
+// approveRoot runs the approve command of one waiting root, or that of all if root is "".
 func (e *estate) approveRoot(login, root string, a *applying.Apply) (err error) {
 	e.t.Helper()
 	i := slices.IndexFunc(a.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Component == root })
@@ -355,7 +355,7 @@ func TestAnEnvironmentWaitsForTheEarlierOne(t *testing.T) {
 				e.check(err)
 			}
 			ship(2, estateTF)
-			e.ends(0, "21111") // nothing of it is in dev
+			e.ends(0, "21111") // this merge changes nothing in dev
 
 			ship(3, rootB, rootC)
 			e.contains(e.ends(3, "21111").Report.Message, "c waits for dev")

@@ -33,7 +33,8 @@ func TestSettingsThatAnEarlierEnvironmentDrops(t *testing.T) {
 	})
 }
 
-// #1 edits two files that dev shares with prod, and #2 edits the second one before dev has applied. Only app reads that one in prod.
+// #1 edits two files that dev shares with prod, and #2 edits the second one before dev has applied. In prod, only app
+// reads the second file.
 func TestDevDropsASharedFileOnlyForTheRootsThatItTries(t *testing.T) {
 	t.Parallel()
 	const first, second = "README.md", sharedScript

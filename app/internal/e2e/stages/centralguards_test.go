@@ -19,18 +19,19 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// centralGuard is a column of the guard table that only the server has. The declaration asks for one approval by anyone.
+// centralGuard is one of the server's rules, to be tested against every way to apply. The declaration asks for one
+// approval by anyone.
 type centralGuard struct {
 	rule central.Rule
 	// earlier is the rule under which an interrupted apply started, if any.
 	earlier *central.Rule
 	// declared meets the declaration's rules at a gate. The default is a comment by alice.
 	declared func(c *cell, at guards.GateAnswer)
-	// starts approves an apply that is then interrupted, if declared cannot.
+	// starts approves the apply that will be interrupted. It is set only if declared cannot do that.
 	starts func(c *cell, at guards.GateAnswer)
-	// arm runs once the path is prepared.
+	// arm runs once the apply is set up, before it starts.
 	arm func(c *cell)
-	// meet satisfies the server at a gate. everyGate says that each gate of a path needs that.
+	// meet satisfies the server's rule at a gate. everyGate says that each gate of the apply needs that.
 	meet      func(c *cell, at guards.GateAnswer)
 	everyGate bool
 }
@@ -47,7 +48,7 @@ func commentBy(login string) func(*cell, guards.GateAnswer) {
 
 var oneApproval = ruleOf(project.CentralRule{MinApprovals: 1})
 
-// centralControl would stop every path, if it did not only warn.
+// centralControl names a rule that only warns, and that would otherwise stop every apply.
 const centralControl = "central rule on trial"
 
 var centralGuards = map[string]centralGuard{
@@ -113,7 +114,7 @@ func (c *cell) waive(login string, at guards.GateAnswer) {
 	}
 }
 
-// writeName puts the line of a comment by alice on the ledger, although the server has read none.
+// writeName forges an approval by alice on the ledger, as if from a comment that the server has not read.
 func (c *cell) writeName(at guards.GateAnswer) {
 	c.check(approving.FromForge(c.t.Context(), c.Stage, c.elsewhere(), c.forgeApproval("alice", at, approving.ForgeApproval{})))
 }
@@ -143,15 +144,15 @@ func (c *cell) editRecord() {
 
 const foreignEdit = "someone else edited the ledger"
 
-// acceptLedger is chant ledger accept, after the path has named the edit as its reason.
+// acceptLedger runs chant ledger accept, after the apply has refused because of the edit.
 func (c *cell) acceptLedger(guards.GateAnswer) {
 	c.t.Helper()
 	c.contains(c.reason, foreignEdit)
 	c.check(c.scans.Start(c.t.Context(), c.git("rev-parse", "chant/lifecycle")))
 }
 
-// tryCentral runs a path to its end. At each gate it meets the declaration's rules first, and the server's only once
-// the path has refused to go on. It reports whether that was needed.
+// tryCentral runs one way to apply to its end. At each gate it meets the declaration's rules first, and the server's
+// only after a refusal. It reports whether the server's rule stopped it.
 func (c *cell) tryCentral(path applyingPath, g centralGuard) (stopped bool) {
 	c.t.Helper()
 	c.guard = g

@@ -26,7 +26,7 @@ func mergeAllRoots(e *estate) string {
 func whileAppApplies(e *estate, act func()) {
 	e.planner.before = func(string) error {
 		e.planner.before = nil
-		saved := maps.Clone(e.planner.next) // another plan would replace them
+		saved := maps.Clone(e.planner.next) // a plan made by act would replace them
 		act()
 		e.planner.next = saved
 		return nil

@@ -102,7 +102,8 @@ func newEstate(t *testing.T, letters ...string) *estate {
 		files["roots/"+name+"/main.tf"], e.planner.state[name] = []byte("# "+name+" = 1\n"), "1"
 	}
 	for _, name := range append(letters, "app") {
-		files["roots/"+name+"/text.tf"] = []byte(`locals { text = file("main.tf") }` + "\n") // its comments are its code
+		// This makes the comments in main.tf count as code.
+		files["roots/"+name+"/text.tf"] = []byte(`locals { text = file("main.tf") }` + "\n")
 	}
 	files["scripts/run.sh"] = []byte("reviewed\n")
 	files["chant.workspace.json"], files["README.md"] = []byte(estateDeclaration), []byte("text\n")

@@ -56,8 +56,8 @@ type gateRow struct {
 	name string
 	// env is added to the environment, and bot replaces the start of the list of environments.
 	env, bot  string
-	component string // of c
-	approved  bool   // the pull request
+	component string // the component file of c
+	approved  bool   // the pull request is approved
 	run       func(c *cell) *guards.GateAnswer
 }
 
@@ -114,7 +114,7 @@ const (
 	cAfterB      = `{"name": "c", "dependsOn": ["b"], "deploy": [{"phase": "Apply", "steps": [{"kind": "terraform-apply", "root": "c"}]}]}`
 )
 
-// changeCWithB makes the plan of c another one once b has applied.
+// changeCWithB makes the plan of c change once b has applied.
 func (e *estate) changeCWithB() {
 	e.planner.before = func(root string) error {
 		if root == "b" {
@@ -165,7 +165,7 @@ func (row gateRow) prepare(t *testing.T) *cell {
 	return c
 }
 
-// approveFrom runs the line of a gate. A client without a forge records the approval of an author too.
+// approveFrom runs the approve command of a gate. A client without a forge records the approval of an author too.
 func (e *estate) approveFrom(client *repository.Client, login string, at *guards.GateAnswer) (err error) {
 	e.t.Helper()
 	if at == nil {

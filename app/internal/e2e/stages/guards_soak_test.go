@@ -19,7 +19,7 @@ func TestARunResumesWhenItsGuardsOpen(t *testing.T) {
 			r := &guardedRun{estate: e, run: prepare(e)}
 
 			if waits := r.stops("a revocation at the run's gate", func() { r.revokeAt(r.ofRun) }); waits == nil && manual {
-				t.Error("the fan-out names no gate to approve") // an apply plans again first
+				t.Error("the fan-out names no gate to approve") // only an apply may name none: it plans again first
 			}
 			if r.stops("a revocation at the component's gate", func() { r.revokeAt(r.ofComponent) }) == nil {
 				t.Error("the run does not wait at the component's gate")

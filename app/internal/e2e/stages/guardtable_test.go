@@ -25,7 +25,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// cell is one guard on one path. The path tries to change the root c, which pull request 1 has edited.
+// cell is one test of the table: one guard against one way to apply. That tries to change the root c, which pull
+// request 1 has edited.
 type cell struct {
 	*guardedRun
 
@@ -36,7 +37,7 @@ type cell struct {
 	unapproved bool
 	meanwhile  func()
 
-	// These are for a central guard. reason is what the path last said of its end.
+	// These are for a rule of the server. reason is why the last attempt stopped.
 	guard    centralGuard
 	scans    stagetest.Scans
 	accepted stagetest.Accepted
@@ -44,7 +45,8 @@ type cell struct {
 	reason   string
 }
 
-// guardTable close themselves in a cell. The control and the met rule change close none.
+// guardTable has, for each guard, the function that makes it block an apply. The control and the rule change that is
+// met block nothing.
 var guardTable = map[string]func(c *cell){
 	"control":         func(*cell) {},
 	"freeze":          func(c *cell) { c.meanwhile = func() { c.freeze("c") } },
@@ -72,7 +74,7 @@ func (c *cell) pushApprovers(login string) {
 	c.push(workspaceFile, `"name": "prod"`, `"name": "prod", "approvers": ["github:`+login+`"]`)
 }
 
-// Why a guard does not apply to a path.
+// The reasons why a guard does not concern some way to apply.
 var (
 	ofDeployed  = map[string]string{"after": "its commit is deployed already", "revoked request": "it carries no merge", "revert": "it carries no merge"}
 	ofAnyCommit = withoutServer(map[string]string{
@@ -150,8 +152,8 @@ var applyingPaths = map[string]applyingPath{
 	})},
 }
 
-// playsCell reports whether this run plays a cell. The soak plays all of them. CI plays every guard on the
-// green applies, the control and the main guards on every other path, and the central quorum on some.
+// playsCell reports whether this run tests a guard against a way to apply. The soak tests all pairs. CI tests every
+// guard on the green applies, the control and the main guards on the other ways, and the central quorum on some.
 func playsCell(path, guard string) bool {
 	switch {
 	case testenv.Soak:

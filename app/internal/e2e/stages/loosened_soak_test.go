@@ -11,7 +11,7 @@ import (
 func TestAGateOpensAlthoughAComputedValueMoves(t *testing.T) {
 	t.Parallel()
 	for path, prepare := range guardedPaths {
-		if path == "fan-out" { // its gates bind the code, and no plan
+		if path == "fan-out" { // its gates approve the code, not a plan
 			continue
 		}
 		t.Run(path, func(t *testing.T) {

@@ -34,7 +34,7 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 		_, err := guards.ManualGates{Stage: e.Stage, Client: e.client(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
 		e.check(err)
 		want := report.Line{Op: a.Op, Gate: name, Digest: a.Report.Digest, Env: "prod"}
-		if name == a.Report.Gate { // the others were asked without a plan
+		if name == a.Report.Gate { // the other gates were asked about without a plan
 			want.Sources = a.Report.Line().Sources
 		}
 		for _, op := range []string{"pr-1", a.Op} {

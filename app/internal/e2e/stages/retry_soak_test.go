@@ -4,7 +4,7 @@ package stages_test
 
 import "testing"
 
-// The approvals of a root's earlier commits are read again once it stops, but they are no news.
+// When a root stops, the approvals of its earlier commits are read again, but must not count as new ones.
 func TestAUsedApprovalDoesNotTakeThePlaceOfARetry(t *testing.T) {
 	t.Parallel()
 	fails := func(e *estate) {

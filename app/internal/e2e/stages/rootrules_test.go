@@ -226,7 +226,7 @@ var ruleHistories = map[string]func(*estate){
 		e.approveAndMerge(3)
 		e.has(0, "1,1,1")
 
-		e.edit(4, configFile, `"env"`, `"workspace"`) // an apply has confirmed it
+		e.edit(4, configFile, `"env"`, `"workspace"`) // an apply has confirmed the state's location
 		e.write(4, "old/renamed/main.tf", rootWith("other", 1))
 		e.contains(e.stateChanges(4), "changes location")
 	},

@@ -171,7 +171,7 @@ func (c *cell) resumedApply(settings string) attempt {
 		if c.changed || strings.Contains(c.reason, foreignEdit) {
 			return done, nil
 		}
-		return c.greenApply() // which asks for what the new rule needs
+		return c.greenApply() // a new apply asks for what the new rule needs
 	}
 }
 

@@ -47,7 +47,7 @@ func runsApply(script string) bool {
 func MayRunApply(repo fs.FS, dir, text string) bool {
 	commands := commandLead.ReplaceAllString(text, "")
 	f := &follower{repo: repo}
-	return f.script(dir, commands) || dir != "." && f.script(".", commands) // a pipeline starts at the top
+	return f.script(dir, commands) || dir != "." && f.script(".", commands) // a CI job starts in the top directory
 }
 
 // mayApply guesses from its name whether a pipeline in another repository applies Terraform.
@@ -112,7 +112,7 @@ func (f *follower) wrapper(dir, program, args string) bool {
 		return true
 	case program == "make", program == "$(MAKE)":
 		return f.targets(dir, strings.Fields(args))
-	case checkWord.MatchString(args), !f.first(file): // a script that can apply is often told only to check
+	case checkWord.MatchString(args), !f.first(file): // a script called with "check" likely does not apply
 		return false
 	default:
 		text, err := fs.ReadFile(f.repo, file)

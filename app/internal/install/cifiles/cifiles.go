@@ -44,7 +44,7 @@ type Workflow struct {
 	// Err is why the file could not be read.
 	Err error
 
-	onBranch bool // a push to the branch may start it
+	onBranch bool // a push to the branch may start the workflow
 	spent    int
 }
 

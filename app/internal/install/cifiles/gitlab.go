@@ -168,7 +168,7 @@ func refsMatch(filter *project.Node, known map[string]string, absent truth) trut
 			match = max(match, truthOf(ref == kind || ref == "pushes" || ref == known["CI_COMMIT_REF_NAME"]))
 		}
 	}
-	if len(filter.Fields) > 1 && match == absent { // changes or variables decide
+	if len(filter.Fields) > 1 && match == absent { // the filter's "changes" or "variables" decide at run time
 		return maybe
 	}
 	return match
@@ -194,7 +194,7 @@ func (p *pipeline) judge() {
 	}
 	jobs, unfit, needs := map[string]*project.Node{}, map[string]string{}, map[string][]string{}
 	var names []string
-	blocked := len(stages) + 2 // the first stage with a manual job that holds the later ones
+	blocked := len(stages) + 2 // index of the first stage with a manual job that blocks later stages
 	for _, f := range p.top.Fields {
 		if f.Value.Kind != project.Object || strings.HasPrefix(f.Name, ".") || slices.Contains(keywords, f.Name) {
 			continue

@@ -63,7 +63,7 @@ func (r *repository) fetchesAzureKey(dir string, root project.Root) bool {
 		return false
 	}
 	defer checkout.Close()
-	files, _ := tffiles.Load(checkout.FS(), path.Join(dir, root.Dir), "tofu") // which reads the files of both planners
+	files, _ := tffiles.Load(checkout.FS(), path.Join(dir, root.Dir), "tofu") // "tofu" reads both .tf and .tofu files
 	return root.BackendConfig["use_azuread_auth"]+root.EnvVars["ARM_USE_AZUREAD"] == "" && slices.ContainsFunc(files, func(f tffiles.File) bool {
 		return azureBackend.Match(f.Text) && !bytes.Contains(f.Text, []byte("use_azuread_auth"))
 	})

@@ -87,9 +87,9 @@ type repository struct {
 	found        bool // on the forge
 	clone        *git.Clone
 	branch       string
-	checkout     string // of branch
+	checkout     string // directory in which branch is checked out
 	workspace    *project.Workspace
-	loaded       [][]string // the sets of credentials
+	loaded       [][]string // the variables of each set of credentials
 
 	missing, undeclared bool
 }

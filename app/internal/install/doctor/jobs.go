@@ -23,7 +23,7 @@ func (r *repository) jobPushes(ctx context.Context) []finding {
 		return []finding{unchecked("the rules for %s could not be read: %v", ledger.Branch, rules.err)}
 	}
 	if rules.Open != "" && !rules.OthersHidden && len(rules.Others) == 0 && rules.Blocked == "" {
-		return nil // ledger-protection reports it
+		return nil // the check ledger-protection reports an unprotected ledger
 	}
 	root, err := os.OpenRoot(r.checkout)
 	if err != nil {

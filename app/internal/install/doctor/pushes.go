@@ -24,7 +24,7 @@ type rules struct {
 	forges.Protection
 
 	err error
-	// unavailable reports that the repository's plan has no rules.
+	// unavailable reports that the repository's pricing plan does not include protection rules.
 	unavailable bool
 }
 
@@ -57,7 +57,7 @@ func (r *repository) pushChecks(ctx context.Context) {
 	after, markErr := r.newestDelivery(ctx)
 	func() {
 		defer func() { r.add("cleanup", p.remove(ctx)...) }()
-		// A commit on the ledger itself could not be taken back, so its rules are read instead.
+		// A test commit on the ledger could not be undone, so push another ref and read the ledger's protection rules.
 		r.add("push-ledger", p.push(ctx, ledger.Branch, "refs/heads/chant/doctor-"+p.id, ledgerRules))
 		r.add("push-tag", p.push(ctx, "ci/ tags", "refs/tags/ci/doctor/"+p.id, tagRules))
 		r.add("push-lease", p.push(ctx, "leases", "refs/chant/lease/doctor-"+p.id, rules{}))

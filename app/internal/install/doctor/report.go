@@ -27,8 +27,8 @@ type Result struct {
 	Message    string `json:"message"`
 	Fix        string `json:"fix,omitempty"`
 
-	entry *snippet.Value // of credentials, which the fix asks for
-	block string         // the end of Fix
+	entry *snippet.Value // the credentials entry that Fix asks for
+	block string         // the settings snippet at the end of Fix
 }
 
 // addBlock appends a block of settings to the fix. It does not mask secrets: a block has none, and everything below the

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/selectors"
 )
 
-// settings reports the entries that select nothing.
+// settings reports the server's settings that match no repository, environment or root.
 func (d *Doctor) settings(ctx context.Context, checked []*repository) (out []finding) {
 	entries := selectors.Entries(d.Config)
 	result := selectors.Check(entries, d.known(ctx, entries, checked))

@@ -24,7 +24,8 @@ type Exercise struct {
 	Forge      func(context.Context, engine.Repo) (forges.Forge, error)
 	GitAuth    func(engine.Repo) git.Auth
 	Deliveries store.Deliveries
-	// AddWebhook is for a repository that only matches a pattern, and so may have none yet.
+	// AddWebhook creates the server's webhook in a repository. One that the settings match only by a pattern may have
+	// none yet.
 	AddWebhook func(context.Context, engine.Repo) error
 	// Recorder is the transport of Forge.
 	Recorder *Recorder

@@ -46,7 +46,7 @@ func (r *run) pullURL() string {
 	return r.info.HTMLURL + r.client.Repo.Instance.PullPath(r.change.Number)
 }
 
-// onPull reads the pull request again before each look, and ends the wait if it was closed.
+// onPull wraps a polling function, so that it first reads the pull request again and fails if that was closed.
 func (r *run) onPull(look func(context.Context) (result, error)) func(context.Context) (result, error) {
 	return func(ctx context.Context) (result, error) {
 		change, err := r.client.Forge.Change(ctx, r.client.Repo, r.change.Number)

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
-// contents is what tells a scratch repository from one that is in use.
+// contents has the files that show whether a repository is a scratch one or in use.
 type contents struct {
 	login, defaultBranch string
 	credentials          bool

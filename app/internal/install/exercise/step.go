@@ -12,12 +12,12 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// step is one check. With waitsFor, do only reads, and is repeated until it has a result.
+// step is one check. If waitsFor is set, do must only read, and is polled until it returns a result.
 type step struct {
 	name, waitsFor string
 	do             func(context.Context) (result, error)
 	limit          time.Duration // replaces the timeout
-	fix            string        // for a failure that has none of its own
+	fix            string        // default advice if the step fails
 }
 
 // result is how a step ended. Without a status, it describes a wait that goes on.
@@ -55,7 +55,7 @@ func (s step) run(ctx context.Context, timeout time.Duration, progress func(stri
 	return got
 }
 
-// try calls do once. A wait outlasts errors, except a missing permission.
+// try calls do once. A step that polls ignores errors, except a missing permission.
 func (s step) try(ctx context.Context) result {
 	got, err := s.do(ctx)
 	_, forbidden := errors.AsType[*forges.Forbidden](err)

@@ -44,7 +44,7 @@ func (r *Repository) createBranch(ctx context.Context, clone *git.Clone, b forge
 	if creator, ok := r.Forge.(forges.BranchCreator); ok {
 		return creator.CreateBranch(ctx, r.Repo, b)
 	}
-	name, email, err := r.Forge.Committer(ctx) // nobody can approve the change of an unknown author
+	name, email, err := r.Forge.Committer(ctx) // with an unknown author, nobody could approve the change
 	if err != nil {
 		return err
 	}

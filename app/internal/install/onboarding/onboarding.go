@@ -21,7 +21,7 @@ type Repository struct {
 	Info   forges.RepoInfo
 	Auth   git.Auth
 	Config *config.Config
-	// Listed has the name under which the operator gives it credentials.
+	// Listed is the repository under its name in the server's settings, which its credentials are keyed by.
 	Listed engine.Repo
 }
 
@@ -44,7 +44,7 @@ type Request struct {
 	Pull bool
 	// Refs reserves chant's branch and tags. Review requires a review and a plan on the default branch.
 	Refs, Review bool
-	// ReviewNew is Review for a repository whose onboarding pull request is open.
+	// ReviewNew is like Review, but only for a repository whose onboarding pull request is open.
 	ReviewNew bool
 }
 

@@ -166,7 +166,7 @@ func TestThePullRequestOpensDespiteALagOrARuleAboutSignatures(t *testing.T) {
 		const config = `{"terraform": {"plainRoots": true}}`
 		base := f.commit("main", map[string]string{"app/main.tf": root("app"), "chant.config.json": config})
 		f.fake.LagReads(2)
-		if f.Repo.Instance.Kind != engine.Forgejo { // it has no rule that refuses the push of a new branch
+		if f.Repo.Instance.Kind != engine.Forgejo { // Forgejo has no rule that refuses the push of a new branch
 			must(0, f.repo.SetPushRules(forgetest.PushRules{Signed: true}))
 		}
 		head := f.opens().Head()

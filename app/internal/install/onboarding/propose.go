@@ -72,7 +72,7 @@ func (r *Repository) withCredentials(envs []scaffold.Env) (names []string) {
 // configuredName returns the repository's name as the settings write it, with the host only if there are several forges.
 func (r *Repository) configuredName() string {
 	repo := r.Listed
-	if repo.Name == "" { // it only matches a pattern
+	if repo.Name == "" { // the settings match it only by a pattern
 		repo = r.Repo
 	}
 	if len(r.Config.Forges()) > 1 {

@@ -108,7 +108,7 @@ func (r *Repository) Summarize(ctx context.Context) (summary Summary) {
 
 func (r *Repository) declared(ctx context.Context) (bool, error) {
 	declared, err := repository.DeclaredOnForge(ctx, r.Forge, r.Repo, "")
-	if errors.Is(err, forges.ErrNotFound) { // it is empty
+	if errors.Is(err, forges.ErrNotFound) { // the repository is empty
 		return false, nil
 	}
 	return declared, err

@@ -54,7 +54,7 @@ func (p *pipeline) addJobs() error {
 	if !p.Server() {
 		p.Jobs = append(p.Jobs, p.newJob("comment", ""))
 	}
-	if p.GitHub() && !p.Server() { // on GitLab, the plan job recognises a train
+	if p.GitHub() && !p.Server() { // on GitLab, the plan job handles merge trains
 		p.Jobs = append(p.Jobs, p.newJob("queue", ` --commit "$GITHUB_SHA"`))
 	}
 	if !p.Env.ApplyOnMerge {

@@ -12,7 +12,7 @@ const maxNeeds = 50
 // parallelSuffix is what GitLab adds to the names of a parallel job, or a pattern for it.
 var parallelSuffix = regexp.MustCompile(`( [\d*]+/[\d*]+|: \[.*\]|:? \*)$`)
 
-// WaitsForStages reports whether GitLab's tick runs after all other jobs.
+// WaitsForStages reports whether GitLab's tick job, which tags green commits, runs after all other jobs.
 func (p *pipeline) WaitsForStages() bool { return p.Needs == nil }
 
 // tickNeeds returns the jobs that ci.green requires, or nil if they are not all known.

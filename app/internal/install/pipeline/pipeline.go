@@ -46,9 +46,9 @@ type pipeline struct {
 	Env  project.Env
 	Path string
 	Jobs []job
-	// Watched are the workflows that start the tick on GitHub.
+	// Watched are the workflows whose completion starts the job that tags green commits on GitHub.
 	Watched []string
-	// Needs are the jobs that the tick waits for on GitLab. If nil, it waits for all stages.
+	// Needs are the jobs that the tick, which tags green commits, waits for on GitLab. If nil, it waits for all stages.
 	Needs []string
 
 	others   []workflow

@@ -21,7 +21,7 @@ func (p *pipeline) Ticks() bool {
 	return p.Env.ApplyOnMerge && (!p.Server() || !p.Workspace.Declaration.Bot.Tick)
 }
 
-// OwnTick reports whether the user wrote the tick's workflow.
+// OwnTick reports whether the user wrote the workflow that tags green commits.
 func (p *pipeline) OwnTick() bool {
 	return p.Ticks() && slices.ContainsFunc(p.others, func(w workflow) bool {
 		_, generated := HeaderOf(w.Text)
@@ -32,7 +32,7 @@ func (p *pipeline) OwnTick() bool {
 // TickHours gives the templates the interval of the tick's schedule.
 func (*pipeline) TickHours() int { return tickHours }
 
-// Tick is the job that all pipelines of a repository share.
+// Tick returns the job that tags green commits, which all pipelines of a repository share.
 func (p *pipeline) Tick() job {
 	return job{P: p, ID: cmp.Or(when(p.GitLab(), tickName), "tick"), Stage: "tick", Command: "chant ci tick --forge " + p.forge().kind}
 }

@@ -25,7 +25,7 @@ func (co *checkout) peersOf(file string) peers {
 		if stem := labelOf(path.Base(other)); stem == "" || envOfLabel(stem) != "" {
 			continue
 		}
-		// Two files stand for all that set the same names.
+		// Of the files that set the same names, two are enough to compare with.
 		key := strings.Join(co.assigned(other), " ")
 		if alike[key]++; alike[key] > 2 {
 			continue

@@ -37,7 +37,7 @@ func (a *importer) importField(r *Root, f project.Field) {
 		r.project.unchecked, a.policies.used = value == "false", a.policies.used || value != "false"
 	case "terraform_distribution":
 		r.Binary = map[string]string{"opentofu": "tofu", "terraform": "terraform"}[value]
-	case "apply_requirements": // review rules, and applying only what is merged, meet these
+	case "apply_requirements": // chant meets most of these through review rules and by applying after the merge
 		for _, name := range looseyaml.Texts(f.Value) {
 			if name == "policies_passed" {
 				a.policies.used = true

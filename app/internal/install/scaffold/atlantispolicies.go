@@ -87,7 +87,7 @@ func (pi *policyImporter) readServerFile() (*project.Node, error) {
 	}
 	if err != nil && file != "" {
 		return nil, fmt.Errorf("--atlantis-repos: %w", err)
-	} else if err != nil { // it may be another tool's
+	} else if err != nil { // a repos.yaml that no flag names may belong to another tool
 		pi.result.lose("repos.yaml", err.Error())
 	}
 	return server, nil
@@ -166,7 +166,7 @@ func (pi *policyImporter) importPolicy(top, set *project.Node, e policyEntry) po
 	e.Name, e.Policy = cmp.Or(slug(text("name"), 40), slug(local, 40)), sortedSet(append([]string{local}, e.Policy...))
 	e.Owners = sortedSet(slices.Concat(pi.policyOwners(top.Get("owners")), pi.policyOwners(set.Get("owners"))))
 	e.MinApprovals, _ = strconv.Atoi(cmp.Or(text("approve_count"), looseyaml.Text(top.Get("approve_count"))))
-	for _, f := range slices.Concat(top.Fields, set.Fields) { // the review rule does what prevent_self_approve did
+	for _, f := range slices.Concat(top.Fields, set.Fields) { // chant's review rule replaces prevent_self_approve
 		if !slices.Contains([]string{"name", "path", "source", "owners", "approve_count", "prevent_self_approve", "policy_sets", "conftest_version"}, f.Name) {
 			pi.result.loseField("policies: ", f)
 		}

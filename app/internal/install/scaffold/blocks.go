@@ -41,7 +41,7 @@ func (r *Result) ApproversBlock(envs ...string) snippet.Block {
 	}
 	var entries []snippet.Value
 	for _, name := range envs {
-		var after []string // someone who replaces the list with this one must not lose the order
+		var after []string // repeat "after", so that pasting this list keeps the order of environments
 		if i := slices.IndexFunc(r.Envs, func(env Env) bool { return env.Name == name }); i >= 0 {
 			after = r.Envs[i].After
 		}

@@ -20,11 +20,11 @@ type checkout struct {
 
 	fsys     fs.FS
 	tree     *tfscan.Tree
-	settings map[string][]string // see assigned
+	settings map[string][]string // caches the results of assigned
 	peers    map[string]peers    // by directory and extension
 }
 
-// inRepository returns the longest end of a path on the server that the repository has, or "".
+// inRepository returns the longest suffix of a path on the server that exists in the repository, or "".
 func (co *checkout) inRepository(onServer string) string {
 	for p := strings.TrimPrefix(path.Clean("/"+onServer), "/"); p != ""; _, p, _ = strings.Cut(p, "/") {
 		if co.has(p) || len(co.filesIn(p)) > 0 {
@@ -46,7 +46,7 @@ func (co *checkout) webHost() string {
 	if u, err := url.Parse(co.survey.Remote); err == nil && strings.HasPrefix(u.Scheme, "http") {
 		return strings.ToLower(u.Host)
 	}
-	if host, _ := co.remote(); strings.Contains(host, ".") { // otherwise an alias of SSH
+	if host, _ := co.remote(); strings.Contains(host, ".") { // a name without a dot is an SSH alias
 		return host
 	}
 	return ""

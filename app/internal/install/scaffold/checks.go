@@ -15,7 +15,7 @@ type ciReader struct {
 	checkout   *checkout
 	existing   *existing
 	result     *findings
-	givenForge string // overrides what the remote tells
+	givenForge string // overrides the forge that is detected from the remote
 }
 
 // remoteParts finds the host and the repository's name in a URL or an scp-style address.
@@ -85,7 +85,7 @@ func (ci *ciReader) warnAboutWorkflow(w cifiles.Workflow) {
 	if len(w.Unread) > 0 {
 		ci.result.warn("ci-unread", ci.unreadCI(), w.Unread...)
 	}
-	if w.OnTags && ci.result.Forge != cifiles.GitLab { // there the server's tags skip CI
+	if w.OnTags && ci.result.Forge != cifiles.GitLab { // on GitLab, the server's tags skip CI
 		ci.result.warn("ci-on-tags", "These workflows would run again for each ci/* tag that chant pushes. Give on.push a branches filter, or tags-ignore: ['ci/**'].", w.File)
 	}
 	for _, job := range w.Applies {

@@ -36,7 +36,7 @@ func (rd *renderer) ownersRules() []ownersRule {
 		if !rd.checkout.has(rule.CodeOwners) {
 			continue
 		}
-		if (forge == cifiles.Gitea || forge == cifiles.Forgejo) && (dir == "." || dir == "docs") { // it may be left from another forge
+		if (forge == cifiles.Gitea || forge == cifiles.Forgejo) && (dir == "." || dir == "docs") { // may be another forge's
 			return []ownersRule{{rule.Name, rule.CodeOwners, "regexp"}, rule}
 		}
 		return []ownersRule{rule}

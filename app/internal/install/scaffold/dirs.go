@@ -25,7 +25,7 @@ type layout struct {
 
 	dirs           map[string]*directory
 	loose          map[string][]string // var and backend files, by the directory that may use them
-	families       map[string]bool     // see family
+	families       map[string]bool     // see family: directories that differ only in an environment's name
 	wrappers       map[string]wrapping // by the directory that they serve
 	unlistedStacks []string            // Terragrunt stacks whose units cannot be determined
 }
@@ -43,7 +43,7 @@ type directory struct {
 	// called says that another directory calls it as a module, sourced that a unit uses it
 	// as its source, and included that a unit includes its terragrunt.hcl.
 	called, sourced, included bool
-	copied                    bool // by a stack
+	copied                    bool // a Terragrunt stack copies it
 	linked                    bool // another directory has a link to one of its .tf files
 	usesTofu                  func() bool
 }
@@ -155,7 +155,8 @@ func (lay *layout) matchesExclude(dir string) bool {
 	return matchesDir(lay.exclude, dir) || (matchesDir(lay.existing.exclude, dir) || lay.existing.byDir[dir] == nil && lay.existing.project.Excludes(dir)) && !matchesDir(lay.include, dir)
 }
 
-// keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
+// keepExcludedAsDeclared drops the new roots in excluded directories, and warns about the roots that are already
+// declared there.
 func (s *scanner) keepExcludedAsDeclared() {
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
 		return s.result.drops(r, !r.Declared && (s.layout.matchesExclude(r.Dir) || s.layout.matchesExclude(r.anchor())), "excluded")

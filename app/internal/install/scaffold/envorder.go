@@ -25,7 +25,7 @@ func stageOf(env string) int {
 
 func byStage(a, b string) int { return cmp.Or(cmp.Compare(stageOf(a), stageOf(b)), cmp.Compare(a, b)) }
 
-// predecessors returns the environments of all earlier stages, without those that another of them waits for.
+// predecessors returns the environments of all earlier stages, except those that another of them already waits for.
 func predecessors(env string, others []string, order project.EnvOrder) []string {
 	earlier := slices.DeleteFunc(slices.Clone(others), func(name string) bool { return stageOf(name) < 0 || stageOf(name) >= stageOf(env) })
 	var implied []string
@@ -59,7 +59,8 @@ func (rd *renderer) envOrder(added []string) project.EnvOrder {
 	return order
 }
 
-// neededEarlier returns the environments whose outputs an earlier stage reads. If one waited for its reader, neither could apply.
+// neededEarlier returns the environments whose outputs an earlier stage reads. If such an environment waited for the
+// one that reads it, neither could apply.
 func (res *findings) neededEarlier() map[string]bool {
 	envOf := map[string]string{}
 	for _, r := range res.Roots {

@@ -33,7 +33,7 @@ type envEntry struct {
 func (res *findings) newDefaults() envSettings {
 	alone := len(res.Appliers) == 0
 	defaults := envSettings{ApplyOnMerge: alone, BlockMerge: alone, ApproveOnReview: true, ApplyBy: "root"}
-	if res.GreenOnMerge { // otherwise ci.green names it
+	if res.GreenOnMerge { // otherwise ci.green names the branch
 		defaults.Branch = res.Branch
 	}
 	return defaults
@@ -91,7 +91,7 @@ func (rd *renderer) newEnvs() (envs []envEntry) {
 		} else if alone || slices.Equal(env.Components, []string{name + "-*"}) {
 			env.Components = rd.result.manifestsOf(name)
 		}
-		if alone { // scripts that approve after init rely on this name
+		if alone { // approval scripts expect the default gate name
 			env.Gate = project.DefaultGate
 		}
 		envs = append(envs, env)

@@ -21,7 +21,7 @@ const initField = "x-init"
 // existing is what the checkout declares already.
 type existing struct {
 	workspaceFile, configFile string
-	// present has the content of those two files, if they exist.
+	// present has the content of workspaceFile and configFile, if they exist.
 	present map[string][]byte
 
 	workspace  *project.Workspace // nil if there is none, or with Force
@@ -106,10 +106,10 @@ func (s *scanner) loadExisting() (*project.Workspace, error) {
 	if isNew {
 		return w, nil
 	}
-	n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // it has just loaded
+	n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // cannot fail: the file has just loaded
 	e.workspace = w
 	e.exclude = looseyaml.Texts(n.Get(initField).Get("exclude"))
-	w.Declaration, err = project.ParseDeclaration(n) // without the additions
+	w.Declaration, err = project.ParseDeclaration(n) // without the environments that were added above
 	return w, err
 }
 
@@ -136,7 +136,7 @@ func (lay *layout) ofAnotherProject(dir string) bool {
 	return false
 }
 
-// names returns the names that roots and components have.
+// names returns the names of the declared roots and components.
 func (e *existing) names() map[string]bool {
 	taken := map[string]bool{}
 	for name := range e.project.Roots {
@@ -257,7 +257,8 @@ func (s *scanner) placeInEnvs() {
 	}
 }
 
-// guessEnv warns about a root that no name places for certain. A repository's only root is beyond doubt.
+// guessEnv warns that a root's environment is a guess. If mark is set, it also records that in r.Guess. Otherwise it
+// does not warn about a repository's only root.
 func (s *scanner) guessEnv(r *Root, mark bool) {
 	if mark {
 		r.Guess = sortedSet(append(r.Guess, "env"))

@@ -20,7 +20,8 @@ func (res *findings) asCommandPolicy() string {
 	return "to run it as a policy, which gets $SHOWFILE, " + snippet.In(res.existing.workspaceFile, snippet.Set("x-bot.policies", snippet.List(policy))).Add()
 }
 
-// warnAboutEntry is for a fix in the entry or rule of a root, whose value only a person knows. Its message has FILE for their file.
+// warnAboutEntry warns about a value that the user must set in a root's entry or rule. It replaces FILE in the message
+// with the name of the config file.
 func (res *findings) warnAboutEntry(code, message string, about ...string) {
 	res.warn(code, strings.ReplaceAll(message, "FILE", res.existing.configFile), about...)
 }

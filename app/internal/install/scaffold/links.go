@@ -4,7 +4,7 @@ import (
 	"slices"
 )
 
-// link finds what each root follows, and sets dependsOn for the new ones. Terragrunt's
+// link finds the roots whose state or outputs each root reads, and sets dependsOn for the new ones. Terragrunt's
 // dependencies are not copied, because its files stay the place to edit them.
 func (s *scanner) link() {
 	byState, byDir := map[string][]*Root{}, map[string][]*Root{}

@@ -90,7 +90,7 @@ func (mf *manifestFinder) plainManifests(dir string, files []string, kustomized 
 			break
 		}
 	}
-	if objects < len(files) || dir == "." { // the declaration goes there
+	if objects < len(files) || dir == "." { // the top directory will also get chant's JSON files
 		return "its Kubernetes objects are, or would be, beside other YAML or JSON files; list them in a kustomization.yaml", objects > 0
 	}
 	return "", true
@@ -145,7 +145,8 @@ func (s *scanner) includesManifests(matches func(dir string) bool) bool {
 	return len(s.layout.dirs) == 0 && s.existing.workspace == nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.manifests.kubernetes())), matches)
 }
 
-// findManifests declares a repository that has no Terraform. Beside roots, manifests usually belong to another tool.
+// findManifests finds the Kubernetes manifests of a repository that has no Terraform. In one with roots, manifests
+// usually belong to another tool.
 func (mf *manifestFinder) findManifests() {
 	dirs := mf.kubernetes()
 	mf.layout.indexFamilies(maps.Keys(dirs))

@@ -59,7 +59,7 @@ func envOfLabel(label string) string {
 	first := ""
 	for m := envWord.FindStringSubmatchIndex(label); m != nil; m = envWord.FindStringSubmatchIndex(label) {
 		word := slug(label[m[2]:m[3]], 40)
-		if production.MatchString(word) { // as in "dev-tools-prod"
+		if production.MatchString(word) { // production wins over earlier words, as in "dev-tools-prod"
 			return word
 		}
 		first, label = cmp.Or(first, word), label[m[3]:]
@@ -67,7 +67,7 @@ func envOfLabel(label string) string {
 	return first
 }
 
-// family returns a directory's path without the environment's name in its last part, and that name.
+// family splits the environment's name out of the last part of a path. app-dev and app-prod have the same key.
 func family(dir string) (key, env string) {
 	return path.Join(path.Dir(dir), envWord.ReplaceAllString(path.Base(dir), "*")), envOfLabel(path.Base(dir))
 }
@@ -90,7 +90,8 @@ func (lay *layout) indexFamilies(dirs iter.Seq[string]) {
 	lay.extendFamilies(named)
 }
 
-// extendFamilies adds a directory that is alone in its family, if a family nearby names the same environment in the same way.
+// extendFamilies trusts the environment name in a lone directory, such as db-prod, if nearby directories name that
+// environment in the same way, such as app-prod beside app-dev.
 func (lay *layout) extendFamilies(named map[string]bool) {
 	shown := map[string]bool{}
 	for dir := range named {
@@ -173,7 +174,8 @@ func (s *scanner) assignEnvs() {
 	}
 }
 
-// placeNearProd keeps a root with a name like production's from escaping prod's approvers unnoticed.
+// placeNearProd marks an environment whose name resembles prod as a guess, and moves a root such as prod02 into prod.
+// Otherwise the root could escape prod's approvers unnoticed.
 func (s *scanner) placeNearProd(r *Root, envs map[string]bool) {
 	if s.existing.hasEnv(r.Env) || certainEnv.MatchString(r.Env) || !strings.HasPrefix(r.Env, "prod") && !strings.HasPrefix(r.Env, "prd") {
 		return
@@ -191,7 +193,7 @@ func (s *scanner) placeNearProd(r *Root, envs map[string]bool) {
 	}
 }
 
-// shortName is the root's environment, then the parts of its path and label that say more.
+// shortName returns the root's environment, followed by the distinguishing parts of its path and label.
 func (r *Root) shortName() string {
 	parts := []string{r.Env}
 	for part := range strings.SplitSeq(r.Dir+"/"+r.label, "/") {

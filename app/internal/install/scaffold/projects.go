@@ -109,14 +109,14 @@ func (a *importer) dirsOf(n *project.Node) []string {
 type importedProject struct {
 	name, shown string
 	dependsOn   []string
-	unchecked   bool // by policies
+	unchecked   bool // the project turns policy checks off
 }
 
 func (a *importer) leavesOut(dir string) bool {
 	return !a.discover || slices.ContainsFunc(a.ignored, func(glob string) bool { return project.MatchGlob(glob, dir) })
 }
 
-// lose records a setting that is not carried over.
+// lose records a setting that cannot be imported.
 func (res *findings) lose(what, why string) {
 	if f := (Finding{what, why}); !slices.Contains(res.NotCarried, f) {
 		res.NotCarried = append(res.NotCarried, f)
@@ -198,7 +198,7 @@ func (a *importer) importProject(n *project.Node, dir string) error {
 	if err := a.layout.scanRoot(r); err != nil {
 		return err
 	}
-	if r.Terragrunt && len(r.outline.Unit.Dependencies) > 0 { // its group was generated from them
+	if r.Terragrunt && len(r.outline.Unit.Dependencies) > 0 { // its order was generated from those dependencies
 		r.Order = 0
 	}
 	if known && slices.ContainsFunc(a.result.Roots, func(o *Root) bool {
@@ -213,7 +213,7 @@ func (a *importer) importProject(n *project.Node, dir string) error {
 
 func (a *importer) unusable(r *Root, d *directory, branch string) string {
 	onBranch, _ := regexp.MatchString(strings.Trim(branch, "/"), a.result.Branch)
-	if a.digger { // it has a name, not a pattern
+	if a.digger { // Digger's branch is a name, not a pattern
 		onBranch = branch == "" || branch == a.result.Branch
 	}
 	switch {

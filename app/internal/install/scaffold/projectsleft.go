@@ -37,7 +37,7 @@ func (a *importer) checkAllRead(data []byte, file string, read int) {
 
 // sameSettings reports whether a declared root has the workspace, files and backend settings of r.
 func (r *Root) sameSettings(d project.Root) bool {
-	backend := map[string]string{} // that of d includes its files
+	backend := map[string]string{} // d.BackendConfig also has the settings from its backend files
 	maps.Copy(backend, d.BackendConfig)
 	maps.Copy(backend, r.BackendConfig)
 	return r.Workspace == d.Workspace && slices.Equal(r.VarFiles, d.VarFiles) && slices.Equal(r.BackendFiles, d.BackendFiles) && maps.Equal(backend, d.BackendConfig)

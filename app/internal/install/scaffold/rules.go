@@ -39,8 +39,8 @@ type ruleEntry struct {
 	Guess        []string `json:"guess,omitempty"`
 }
 
-// proposeRules replaces roots of one shape by a rule. It expands each rule as a load would, so that a rule
-// declares nothing but what was inferred. Later runs leave the rules to the user.
+// proposeRules replaces roots of one shape by a rule. It expands each rule as loading the declaration would, so that a
+// rule declares nothing but what was inferred. Later runs leave the rules to the user.
 func (rp *ruleProposer) proposeRules() {
 	if rp.existing.project.Config != nil {
 		return
@@ -68,7 +68,7 @@ func (rp *ruleProposer) proposeRules() {
 			}
 		}
 	}
-	for i, rule := range rp.rules { // an explicit root replaces a rule's by itself
+	for i, rule := range rp.rules { // an explicit root overrides a rule's root, so it needs no exclusion
 		rp.rules[i].Exclude = slices.DeleteFunc(rule.Exclude, func(excluded string) bool {
 			return slices.ContainsFunc(rp.result.Roots, func(r *Root) bool {
 				return r.Rule == "" && r.anchor() == excluded && !strings.HasPrefix(r.labelFile, "../")
@@ -100,7 +100,7 @@ func (rp *ruleProposer) excludeNonRoots() {
 	}
 }
 
-// isGlob reports whether a path can be written as a glob of itself.
+// isGlob reports whether a path has no glob characters, so that as a glob it matches only itself.
 func isGlob(name string) bool { return !strings.ContainsAny(name, `*?[]{}!\`) }
 
 func (rp *ruleProposer) ruleTree() project.Tree {
@@ -144,7 +144,7 @@ func (rp *ruleProposer) tryRule(rule ruleEntry, tree project.Tree) bool {
 	open := rp.withoutRule()
 	for _, root := range roots {
 		if slices.ContainsFunc(rp.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
-			return false // an exclusion would outlast the syntax error
+			return false // excluding the root would still hide it after its syntax error is fixed
 		}
 		if open[settingsKey(root)] == nil {
 			rule.Exclude = append(rule.Exclude, root.Origin.Path)

@@ -63,7 +63,7 @@ type Result struct {
 	WorkspaceFile, ConfigFile, Repository string `json:"-"`
 
 	host  string        // of the remote
-	green snippet.Field // what the declaration lacks to apply
+	green snippet.Field // the ci.green setting that must be added before anything applies
 }
 
 // Env is an environment with its inherited settings. Without Approvers, any writer may approve.
@@ -95,14 +95,14 @@ type Root struct {
 	Rule  string   `json:"rule,omitempty"`
 	Guess []string `json:"guess,omitempty"`
 
-	label   string // tells it from the other roots of its directory
+	label   string // distinguishes the roots of one directory, such as "dev"
 	project *importedProject
-	vars    map[string]string // of its step
+	vars    map[string]string // the vars of the step that deploys it
 	outline *tfscan.Outline
 	// labelFile is the file that the label comes from, or "". tenant says that the label names no environment.
 	labelFile string
 	tenant    bool
-	namedEnv  string // what its path or label names, or ""
+	namedEnv  string // the environment that its path or label names, or ""
 	// workspaceInferred says that the root's own files leave its Terraform workspace in doubt.
 	workspaceInferred bool
 	// numbered says that it is in prod by a name such as prod02, which a rule cannot express.
@@ -171,7 +171,7 @@ type scanner struct {
 func newScanner(o Options, files fs.FS) *scanner {
 	co := &checkout{
 		dir: o.Dir, survey: o.Survey, fsys: declare.SmallFiles(files),
-		tree:     tfscan.NewTree(files), // it has its own limits
+		tree:     tfscan.NewTree(files), // tfscan has its own size limits
 		settings: map[string][]string{}, peers: map[string]peers{},
 	}
 	declared := &existing{present: map[string][]byte{}, byDir: map[string][]project.Root{}}
@@ -269,7 +269,7 @@ func (s *scanner) chooseBranch() error {
 	return nil
 }
 
-// findRoots takes the projects of other tools, and then the directories that they leave open.
+// findRoots imports the projects of other tools, and then scans the directories that those do not account for.
 func (s *scanner) findRoots() error {
 	importers, err := s.importProjects()
 	if err != nil {

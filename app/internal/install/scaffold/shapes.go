@@ -41,7 +41,8 @@ func withoutWord(text, word string) string {
 	return strings.Trim(strings.NewReplacer("-\x00-", "-", "_\x00_", "_", "\x00", "").Replace(replaceWord(text, word, "\x00")), "-_.")
 }
 
-// anchor is the path that tells a root from the others: the file with its label, or its directory.
+// anchor returns the path that distinguishes a root from others: the var or backend file that gives its label, or else
+// its directory.
 func (r *Root) anchor() string {
 	if r.labelFile != "" {
 		return path.Join(r.Dir, r.labelFile)

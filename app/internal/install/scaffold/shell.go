@@ -8,7 +8,7 @@ import (
 
 const (
 	shellQuoted = `"(?:\\.|[^"\\])*"|'[^']*'|\\.`
-	// unknown stands for text that only a run of the workflow would tell.
+	// unknown is the placeholder for text that is known only when the workflow runs.
 	unknown = "$?"
 )
 

@@ -16,7 +16,8 @@ import (
 // stateNames are the backend settings that tell one root's state from another's in the same store.
 var stateNames = []string{"key", "prefix", "path", "address", "schema_name", "secret_suffix", "name"}
 
-// lender is a directory whose backend files name a store and no state, so that its neighbours can use them too.
+// lender is a directory whose backend files name a store, such as a bucket, but no state in it. Neighbouring
+// directories can therefore use them too.
 type lender struct {
 	*directory
 
@@ -118,8 +119,8 @@ func (v *variantFinder) indexAlternatives() map[string]bool {
 	return found
 }
 
-// followWorkspaces gives a directory's only var file the workspace that the same file has in all the directories beside it.
-// By itself, one file does not show that workspaces separate the states.
+// followWorkspaces infers a workspace for a root whose directory has only one var file. It takes the workspace that the
+// same file has in all sibling directories, since one file alone does not show that workspaces are used.
 func (v *variantFinder) followWorkspaces() error {
 	inferred := slices.DeleteFunc(slices.Clone(v.result.Roots), func(r *Root) bool { return r.project != nil || r.labelFile == "" })
 	variants := map[string]int{}

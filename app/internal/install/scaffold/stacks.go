@@ -52,7 +52,7 @@ func (lay *layout) addStackUnits() error {
 // the outermost stack of its environment, so that the units of nested stacks have one shape.
 func splitAtStack(r *Root) (segments []string, inStack bool) {
 	segments = strings.Split(r.Dir, "/")
-	if len(r.VarFiles)+len(r.BackendFiles) > 0 { // their paths depend on the depth
+	if len(r.VarFiles)+len(r.BackendFiles) > 0 { // relative paths to these files depend on the directory's depth
 		return segments, false
 	}
 	for i, name := range segments[:len(segments)-1] {
@@ -76,7 +76,8 @@ func anyDepthInStack(match string) string {
 	return strings.TrimSuffix(match, "}") + "...}"
 }
 
-// fewestRoots is how many roots are worth a rule. A stack needs one anyway, or a new unit would not be deployed.
+// fewestRoots returns how many roots a rule must match to be proposed. A Terragrunt stack always gets a rule, or a new
+// unit would not be deployed.
 func fewestRoots(rule ruleEntry) int {
 	if strings.Contains(rule.Match, project.StackDir) {
 		return 1

@@ -85,7 +85,7 @@ func runnerOf(file string) (runner string, runs bool) {
 
 func (lay *layout) readWrapper(dir, file, runner string) {
 	data, err := fs.ReadFile(lay.checkout.fsys, file)
-	if err != nil || cifiles.IsGenerated(data) { // a large file is a program
+	if err != nil || cifiles.IsGenerated(data) { // a file too large to read is taken for a binary
 		return
 	}
 	text := commentLine.ReplaceAllString(string(data), "")

@@ -94,7 +94,8 @@ func labelOf(rel string) string {
 type fileSets struct {
 	vars, backends map[string][]string
 	named          map[string]bool // labels that name a variant for certain
-	// folders has, for the label of a file with alternatives, the label of the files that they share.
+	// folders maps the label of a file that has alternatives to the label of their folder, whose other files they
+	// share.
 	folders map[string]string
 }
 
@@ -119,7 +120,7 @@ func (v *variantFinder) fileSetsOf(d *directory) fileSets {
 	for _, files := range sets.vars { // a file such as common.tfvars comes first, so that the others override it
 		slices.SortStableFunc(files, func(a, b string) int { return min(1, len(labelOf(path.Base(a)))) - min(1, len(labelOf(path.Base(b)))) })
 	}
-	if env := v.layout.envOfPath(d.path); env != "" { // the directory is one environment's
+	if env := v.layout.envOfPath(d.path); env != "" { // drop the files of other environments
 		other := func(label string, _ []string) bool { return envOfLabel(label) != "" && envOfLabel(label) != env }
 		maps.DeleteFunc(sets.vars, other)
 		maps.DeleteFunc(sets.backends, other)
@@ -127,7 +128,7 @@ func (v *variantFinder) fileSetsOf(d *directory) fileSets {
 	return sets
 }
 
-// addFile files one file under its label. rel is its path from the directory that it was found under.
+// addFile adds one file to sets, under its label. rel is its path from the directory that it was found under.
 func (v *variantFinder) addFile(sets fileSets, d *directory, file, rel string, own bool) {
 	label, stem, folder := labelOf(rel), labelOf(path.Base(rel)), labelOf(path.Dir(rel))
 	if envOfLabel(stem) == "" && !regionName.MatchString(stem) {
@@ -166,8 +167,8 @@ func (v *variantFinder) addFile(sets fileSets, d *directory, file, rel string, o
 		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil && !alternative
 }
 
-// labels returns the variants. A file whose name suggests no environment makes one only if the
-// root cannot do without such a file.
+// labels returns the names of a directory's variants. A file whose name suggests no environment defines a variant only
+// if the root cannot do without such a file.
 func (sets fileSets) labels(co *checkout, d *directory) []string {
 	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
 	slices.Sort(all)
@@ -238,7 +239,7 @@ func (v *variantFinder) variants(d *directory) ([]*Root, error) {
 		}
 		states[roots[i].state()] = true
 	}
-	// Backend files that separate the states leave nothing for workspaces to do.
+	// If backend files already separate the states, no workspaces are needed.
 	byBackend := !slices.ContainsFunc(labels, func(label string) bool { return sets.backends[label] == nil && sets.backends[envOfLabel(label)] == nil })
 	inDefault := labels[0] == "" || len(states) == len(roots) && len(sets.vars)+len(sets.backends) > 0 && (!d.UsesWorkspace || byBackend && len(sets.backends[""]) < len(roots[0].BackendFiles))
 	unusedVars := labels[0] == "" && slices.ContainsFunc(slices.Collect(maps.Keys(sets.folders)), func(label string) bool { return sets.vars[label] != nil })
@@ -304,7 +305,7 @@ func (r *Root) state() stateID {
 	id := stateID{location: r.outline.State}
 	if !id.location.Exact() {
 		id.settings = r.Dir + "\n" + r.Workspace + "\n" + encode(r.BackendFiles) + encode(r.BackendConfig)
-		if id.location.Backend() == "" { // hooks may write it
+		if id.location.Backend() == "" { // a hook may generate the backend block
 			id.settings += encode(r.Hooks.BeforeInit)
 		}
 	}

@@ -18,7 +18,7 @@ func (a *importer) importWorkflow(r *Root, d *directory, name string) (why strin
 		flow = a.diggerWorkflow(name)
 	}
 	plan := a.follow(r, name, "plan", flow.Get("plan"))
-	// A script that plans out of sight probably uses the project's workspace.
+	// A script whose plan command is not visible probably uses the project's workspace.
 	workspace := cmp.Or(plan.planned, plan.env["TF_WORKSPACE"], plan.selected, named)
 	plan.unsure = plan.unsure || plan.planned == "" || isUnknown(workspace)
 	if isUnknown(workspace) {
@@ -39,7 +39,7 @@ func (a *importer) importWorkflow(r *Root, d *directory, name string) (why strin
 	}
 	if flow == nil {
 		a.assumeWorkflow(r, d, name)
-		if d.Unit != nil { // built-in steps cannot run Terragrunt, and its usual workflow selects nothing
+		if d.Unit != nil { // a Terragrunt unit needs a custom workflow, which usually selects no workspace
 			workspace, r.VarFiles = "default", nil
 		}
 	}
@@ -54,7 +54,7 @@ func (a *importer) importWorkflow(r *Root, d *directory, name string) (why strin
 
 func (a *importer) follow(r *Root, flow, name string, n *project.Node) *workflowStage {
 	s := &workflowStage{importer: a, root: r, name: name, what: "workflow " + flow + ": " + name, env: shellVars{"WORKSPACE": cmp.Or(r.Workspace, "default")}}
-	if a.digger { // it sets no such variable
+	if a.digger { // Digger does not set WORKSPACE
 		delete(s.env, "WORKSPACE")
 	}
 	steps := n.Get("steps")
@@ -110,7 +110,7 @@ func (r *Root) useWorkspace(workspace string) {
 	r.Workspace = ""
 	if workspace != "default" {
 		r.Workspace, r.label = workspace, workspace
-	} else if len(files)+len(r.BackendConfig) == 0 { // a mere name makes no environment
+	} else if len(files)+len(r.BackendConfig) == 0 { // keep only an environment's name from the label
 		r.label = envOfLabel(r.label)
 	}
 	if r.label == "" && len(files) > 0 {

@@ -20,8 +20,8 @@ var (
 	urlSecret     = regexp.MustCompile(`(?i)://[^/]*@|[?&]\w*(token|sig|key|password)=`)
 )
 
-// importFlags takes var files and backend settings from arguments. Flags that do not change
-// the plan are reported only if they have a source.
+// importFlags takes var files and backend settings from arguments. source names where those are written. If it is
+// empty, flags that do not change the plan are not reported.
 func (s *workflowStage) importFlags(source string, args []string) {
 	for len(args) > 0 {
 		arg := args[0]

@@ -18,8 +18,8 @@ type runStep struct {
 	script   string
 	programs []string
 	code     string    // script, and the scripts of the repository that it names
-	vars     shellVars // as it starts
-	why      string    // it cannot be a hook
+	vars     shellVars // the variables when the step starts
+	why      string    // why it cannot be a hook, or ""
 }
 
 var (

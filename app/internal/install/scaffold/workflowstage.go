@@ -19,8 +19,8 @@ type workflowStage struct {
 	root     *Root
 	name     string
 	what     string
-	env      shellVars // of the env steps so far
-	selected string    // by the last `workspace select`
+	env      shellVars // variables from the env steps so far
+	selected string    // the workspace of the last `workspace select`
 	planned  string    // the workspace of the plan; empty before it
 	branches bool      // the current script has had a condition or a loop
 	unsure   bool      // something that cannot be followed may have changed the plan
@@ -121,7 +121,7 @@ func (s *workflowStage) run(script string, vars shellVars) (programs []string) {
 		}
 		if len(words) == 0 {
 			vars = own
-			s.unsure = s.unsure || strings.HasPrefix(start, "TF_") // it may not be exported
+			s.unsure = s.unsure || strings.HasPrefix(start, "TF_") // the variable may not be exported
 			continue
 		}
 		programs = append(programs, words[0])
@@ -176,7 +176,7 @@ func (s *workflowStage) terraform(verb, source string, args []string, vars shell
 	}
 	if s.importFlags(source, args); verb == "plan" {
 		s.planned = cmp.Or(vars["TF_WORKSPACE"], s.selected, "default")
-		s.unsure = s.unsure || s.digger && source == "" && s.planned != "default" // its init step may not have selected it
+		s.unsure = s.unsure || s.digger && source == "" && s.planned != "default" // Digger's init may not have selected it
 		s.importVars(vars)
 	}
 }

@@ -30,7 +30,7 @@ func accountField(r *http.Request, v *session) string {
 // The suggested name does not apply to any other token.
 func (f *Forge) createAccount(ctx context.Context, admin *forgejo.Conn, login string, old Forge) (err error) {
 	token := old.Token
-	if old.WebURL != f.WebURL || old.Account != login { // otherwise this setup has created it already
+	if old.WebURL != f.WebURL || old.Account != login { // otherwise this setup has created the account already
 		token, err = admin.CreateAccount(ctx, login)
 	}
 	if _, rejected := errors.AsType[*forges.Rejected](err); rejected {

@@ -98,7 +98,7 @@ func (p *Pages) appCreated(r *http.Request, v *session) (view, error) {
 		return p.startPage(r, v).refuse(errors.Join(err, advice)), nil
 	}
 	f.AppID, f.AppURL, f.PrivateKey, f.ClientID, f.ClientSecret = app.ID, app.HTMLURL, app.PEM, app.ClientID, app.ClientSecret
-	f.WebhookSecret = cmp.Or(app.WebhookSecret, rand.Text()) // the last step sets it on the app
+	f.WebhookSecret = cmp.Or(app.WebhookSecret, rand.Text()) // the last setup step sends it to GitHub
 	v.Draft.connectTo(f)
 	v.Pending, v.State = Forge{}, rand.Text()
 	return view{redirect: "/setup/repositories"}, nil

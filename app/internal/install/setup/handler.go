@@ -148,7 +148,7 @@ func (p *Pages) run(w http.ResponseWriter, r *http.Request, s step) (view, error
 func (p *Pages) render(w http.ResponseWriter, r *http.Request, page view) {
 	policy := pages.ContentSecurityPolicy
 	if page.template == "manifest" {
-		// Browsers apply form-action to redirects too, and GitHub may redirect to an identity provider.
+		// Browsers apply the policy's form-action to redirects too, and GitHub may redirect to an identity provider.
 		policy = strings.Replace(policy, "form-action 'self'", "form-action *", 1)
 	}
 	h := w.Header()

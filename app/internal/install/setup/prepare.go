@@ -99,7 +99,7 @@ func onboard(ctx context.Context, repo *onboarding.Repository, request onboardin
 	if request.Pull {
 		result = repo.Propose(ctx)
 	}
-	if request.Pull && request.Review && !result.InUse() { // it may still need its first push
+	if request.Pull && request.Review && !result.InUse() { // the rule could block the repository's first push
 		request.Review = false
 		result.Notes = append(result.Notes, result.Name+": its default branch got no rule; the overview offers both again")
 	}

@@ -23,7 +23,7 @@ func TestRulesAreAddedOnlyWhereThereAreNone(t *testing.T) {
 			check(t, f.apps.Protect(tt.branches, fmt.Sprintf(`[{%q: "chant/*"}]`, tt.branchKey)))
 			check(t, f.apps.Protect(tt.tags, fmt.Sprintf(`[{%q: "*/release"}]`, tt.tagKey)))
 			check(t, f.infra.Protect(tt.tags, fmt.Sprintf(`[{%q: "v*"}]`, tt.tagKey)))
-			b := s.connect(s.link(), kind, f, f.Token(f.User("chant"))).submit("repository", "acme/infra") // declines
+			b := s.connect(s.link(), kind, f, f.Token(f.User("chant"))).submit("repository", "acme/infra") // no protection
 			again := func(run int) *browser {
 				s.awaitLog(serving, run)
 				return b.open(s.newLink(false)).submit("externalUrl", s.url, "forge", "keep").submit("repository", "acme/infra", "repository", "acme/apps", "protect", "on")
@@ -40,7 +40,7 @@ func TestALaterSetupRequiresAReviewInTheNewRepository(t *testing.T) {
 	f, s := newForge(t, forgetest.NewGitea), newServer(t, "")
 	f.declare(f.infra)
 	f.addRoots(f.apps)
-	b := s.connect(s.link(), "forgejo", f, f.Token(f.User("chant"))).submit("repository", "acme/infra") // declines
+	b := s.connect(s.link(), "forgejo", f, f.Token(f.User("chant"))).submit("repository", "acme/infra") // no protection
 	s.awaitLog(serving, 1)
 	b.open(s.newLink(false)).submit("externalUrl", s.url, "forge", "keep").shows(ok, `"review">`, `"reviewNew" checked`).
 		submit("repository", "acme/infra", "repository", "acme/apps", "onboard", "on", "reviewNew", "on").shows(ok, "Protected the branch main of acme/apps")

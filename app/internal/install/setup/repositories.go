@@ -13,17 +13,17 @@ import (
 
 type chooseView struct {
 	Repositories, Patterns []choice
-	Fixed                  []string // by the file, environment or flags
+	Fixed                  []string // repositories set by the file, environment or flags
 	InstallURL             string
 	HasToken, NewToken     bool
 	Kind                   engine.ForgeKind
-	Account                string // that setup created
+	Account                string // the account that setup created for chant
 	Request                onboarding.Request
 	Credentials            []entryView
 	Revision               int
 	Again                  bool // an earlier setup has finished
 
-	matched []string // by a fixed pattern
+	matched []string // repositories that match a pattern in Fixed
 	scans   scans
 }
 
@@ -116,7 +116,7 @@ func selection(r *http.Request, v *session, c *config.Config) []string {
 func (p *Pages) matched(s Settings, repos []engine.Repo) (names []string) {
 	s.Credentials = nil
 	c, err := p.load(s)
-	if err != nil { // saving reports it
+	if err != nil { // saving the settings reports the error
 		return nil
 	}
 	for _, repo := range repos {

@@ -8,8 +8,8 @@ import (
 // resultLifetime is how long the last page can be asked for again.
 const resultLifetime = 10 * time.Minute
 
-// result is the last page of a finished setup. A browser shows only the answer to the last of several
-// presses, so that answer must have the new token too.
+// result is the last page of a finished setup. If the form is submitted twice, a browser shows only the second
+// response, so that must have the new token too.
 type result struct {
 	Cookie  string    `json:"cookie"`
 	CSRF    string    `json:"csrf"`

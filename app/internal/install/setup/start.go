@@ -16,7 +16,7 @@ import (
 
 type startView struct {
 	ExternalURL string
-	Fixed       bool   // by the file, environment or flags
+	Fixed       bool   // set by the file, environment or flags
 	Current     string // the URL of the connected forge
 	Forge       string
 	Notes       []string
@@ -62,7 +62,7 @@ func (p *Pages) chooseForge(r *http.Request, v *session) (view, error) {
 			return p.connect(r, v)
 		}
 		if kind == engine.Forgejo && page.Connect.WebURL != "" {
-			return p.connectForm(r, v) // a redirect would lose it
+			return p.connectForm(r, v) // a redirect would lose the URL that was entered
 		}
 		return view{redirect: "/setup/connect"}, nil
 	}

@@ -78,7 +78,7 @@ func (s Search) addUndeclared(projects []deployable.Project, files []string, use
 				owner.Undeclared = append(owner.Undeclared, dir)
 			}
 		}
-		used[path.Dir(file)] = true // one scan covers all its files
+		used[path.Dir(file)] = true // scan each directory only once
 	}
 	return nil
 }

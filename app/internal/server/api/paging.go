@@ -18,8 +18,8 @@ type Page[T Item] struct {
 // Item is an element of a list.
 type Item interface{ key() key }
 
-// key returns the item's position in its list. A cursor is the key of a page's last item, so it reveals nothing new to
-// the caller, and still works after that item is gone.
+// A key is an item's position in its list. A cursor is the key of a page's last item, so it reveals nothing new to the
+// caller, and still works after that item is gone.
 type key []string
 
 func (r RepositoryRef) key() key { return key{r.Name, r.ID} }

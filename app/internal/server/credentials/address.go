@@ -16,7 +16,7 @@ type Vendor struct {
 	Name string
 
 	uses      func(config.CredentialsSet) bool
-	maxLength int // 0 if none is documented
+	maxLength int // of the issuer's URL; 0 if none is documented
 	noPort    bool
 	// ifPrivate is the advice for an operator whose server has a private address.
 	ifPrivate string
@@ -68,7 +68,7 @@ func (v Vendor) Refusal(issuer string) string {
 }
 
 var (
-	sharedAddresses = netip.MustParsePrefix("100.64.0.0/10") // of carriers and overlay networks
+	sharedAddresses = netip.MustParsePrefix("100.64.0.0/10") // the range of carrier NAT and overlay networks
 	privateDomains  = []string{".localhost", ".local", ".localdomain", ".internal", ".home.arpa", ".lan", ".corp", ".svc", ".test", ".invalid"}
 )
 

@@ -20,7 +20,7 @@ func TestRemoveExpired(t *testing.T) {
 	}{
 		{exec.TokenDirPrefix + "1/aws", 25, false},
 		{exec.TokenDirPrefix + "2/aws", 1, true},
-		{exec.TokenDirPrefix + "3/" + googleConfig, 25, true}, // it is not renewed
+		{exec.TokenDirPrefix + "3/" + googleConfig, 25, true}, // this file is never renewed, so its age means nothing
 		{"other/aws", 25, true},
 	} {
 		file, at := filepath.Join(dir, tt.file), time.Now().Add(-time.Duration(tt.hours)*time.Hour)

@@ -176,7 +176,7 @@ func TestTokensAreRenewedAfterARestart(t *testing.T) {
 	}
 	pairs, done, err := i.Login(t.Context(), set, a, own)
 	check(t, err)
-	mounted := t.TempDir() + "/token" // a sandbox sees the file, not its name
+	mounted := t.TempDir() + "/token" // a hard link, as a sandbox mounts the file and not its name
 	file := valueOf(pairs, "AWS_WEB_IDENTITY_TOKEN_FILE")
 	check(t, os.Link(file, mounted))
 	done()

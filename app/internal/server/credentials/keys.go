@@ -31,7 +31,7 @@ type Issuer struct {
 
 const (
 	keysRow   = "oidc keys"
-	keyPrefix = "chant-" // see exec.TokenStart
+	keyPrefix = "chant-" // starts each key ID, so that exec.TokenStart recognises tokens
 )
 
 // The stored keys are the next one, the one that signs, and the previous one. The next is published

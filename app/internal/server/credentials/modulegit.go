@@ -25,7 +25,7 @@ func settingsFor(m config.ModuleRepository, token string, hasSSHKey bool) (all [
 	for _, name := range slices.Compact([]string{m.Repo.FullName(), strings.ToLower(m.Repo.FullName())}) {
 		address := web + "/" + name
 		all = append(all, setting{"credential." + address + ".helper", helper}, setting{"credential." + address + ".git.helper", helper})
-		if hasSSHKey { // a rewrite matches by prefix, and would take NAME-other from that key
+		if hasSSHKey { // insteadOf matches by prefix: without .git, NAME-other would stop using the SSH key
 			name, address = name+".git", address+".git"
 		}
 		rewrite := "url." + address + ".insteadOf"

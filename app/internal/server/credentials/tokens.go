@@ -19,7 +19,7 @@ import (
 
 const (
 	lifetime   = 15 * time.Minute
-	maxSubject = 255 // AWS refuses a longer one
+	maxSubject = 255 // AWS refuses a longer subject claim
 )
 
 type claims struct {
@@ -68,7 +68,7 @@ func (i *Issuer) sign(ctx context.Context, a stage.Access, audience string) (str
 		return "", err
 	}
 	now, name, valid := time.Now(), subject(a), lifetime
-	if audience == azureAudience { // it compares whole subjects, and its provider reads the token once
+	if audience == azureAudience { // Azure compares whole subjects, and its provider reads the token once
 		name, valid = subjectPrefix(a), time.Hour
 	}
 	return jwt.Signed(signer).Claims(claims{

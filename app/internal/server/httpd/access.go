@@ -57,8 +57,8 @@ func (v *viewer) reads(repoKey string) bool {
 // provisioner or a hook printed, and every account may read a public repository.
 func (v *viewer) readsLogs(repoKey string) bool { return v.operator || v.writes(repoKey) }
 
-// writes reports whether the viewer may write to a repository. It only decides whether buttons are shown, because a press
-// asks the forge again.
+// writes reports whether the viewer may write to a repository. It only decides whether buttons are shown, because the
+// forge is asked again when one is pressed.
 func (v *viewer) writes(repoKey string) bool {
 	return v.permissions[repoKey] == forges.Write || v.permissions[repoKey] == forges.Admin
 }
@@ -180,7 +180,7 @@ func (a *access) readerOf(repoKey func(*http.Request) (string, error)) accessChe
 			return nil
 		}
 		err := a.lookUp(r, v, repoKey)
-		if v.operator { // needs the permission only for buttons
+		if v.operator { // an operator's permission only decides which buttons are shown
 			return nil
 		}
 		return err

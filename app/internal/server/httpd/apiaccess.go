@@ -99,9 +99,9 @@ func (h *apiHandlers) selectedRun(q *api.Query) accessCheck {
 	}
 }
 
-// concealed gives the same refusal for an unknown repository as for an unreadable one. Only the latter needs the
-// forge, so an outage or a rate limit would tell them apart. It therefore asks the forge about every repository before
-// it refuses either.
+// concealed gives the same refusal for an unknown repository as for an unreadable one. Only an unreadable one needs a
+// request to the forge, so an outage or a rate limit would tell them apart. concealed therefore asks the forge about
+// every repository before it refuses either.
 func (h *apiHandlers) concealed(check accessCheck) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		err := check(r, v)

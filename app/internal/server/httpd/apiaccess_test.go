@@ -133,7 +133,7 @@ func TestAnswersAboutATokenLastAMinute(t *testing.T) {
 		s.call("wrong", "/runs/1").want(t, http.StatusUnauthorized, "")
 		return s.forge.requests()
 	}
-	if first, second := ask(), ask(); first != 4 || second != first { // two tokens, a repository and its code
+	if first, second := ask(), ask(); first != 4 || second != first { // two tokens, a repository, its code
 		t.Errorf("%d and then %d requests, want 4", first, second)
 	}
 	s.forge.issue("alice", forgeToken{})

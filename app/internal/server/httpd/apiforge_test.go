@@ -17,11 +17,11 @@ import (
 
 // forgeToken is what a token may do. The lists have the IDs of repositories.
 type forgeToken struct {
-	reads   []int64 // the code, as a member
-	sees    []int64 // but not the code, like a guest or a token with only Metadata
+	reads   []int64 // repositories whose code it reads, as a member
+	sees    []int64 // repositories that it sees without their code, like a guest
 	pushes  bool
 	noUser  bool // a GitHub installation's, or a Forgejo token without read:user
-	noScope bool // only for the user
+	noScope bool // lacks the scope to read its user
 }
 
 // tokenForge answers what the API asks with a caller's token, as each forge documents it. Repository N is named rN.

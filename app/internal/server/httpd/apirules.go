@@ -53,7 +53,7 @@ func (h *apiHandlers) apiRules(r *http.Request, q *api.Query) (api.Rules, error)
 // the list would always fail.
 func (rr *rootReader) rulesOf(ctx context.Context, repo store.Repo, branches []string) (inventory.Repo, error) {
 	read, err := rr.inventory.ReadRules(ctx, repo.Key(), branches)
-	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil { // not found: no longer served
+	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil { // ErrNotFound means no longer served
 		return read, ctx.Err()
 	}
 	rr.log.Error("reading rules", "repository", repo.FullName(), "error", err)

@@ -66,7 +66,7 @@ func (h *apiHandlers) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, erro
 	if err != nil {
 		return api.RunDetail{}, err
 	}
-	if !viewerOf(r).reads(row.RepoKey) { // an operator named another forge
+	if !viewerOf(r).reads(row.RepoKey) { // an operator's query selected another forge
 		return api.RunDetail{}, errNoAccess
 	}
 	newest, err := h.facts.Runs.Newest(r.Context(), row.RunTarget)

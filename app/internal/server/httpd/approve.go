@@ -19,14 +19,14 @@ func (s shownRun) addPlans(page *pages.Run, o offered) {
 			continue
 		}
 		if g.PlanURL == s.plan(0) {
-			page.Named = nil // the gate lists the same resources
+			page.Named = nil // avoid listing the destroys twice; the gate shows them
 		}
 		o.gate(g, "")
 	}
 }
 
-// postedLine returns the approve line that the page displayed, from the posted form. Looking it up again could approve a
-// plan that nobody saw.
+// postedLine returns the approve command that the page displayed, from the posted form. Looking it up again could
+// approve a plan that nobody saw.
 func postedLine(r *http.Request) (_ report.Line, valid bool) {
 	plan, err := digest.Parse(r.PostFormValue("plan"))
 	line := report.Line{Op: r.PostFormValue("op"), Gate: r.PostFormValue("gate"), Digest: plan, Sources: r.PostFormValue("sources")}

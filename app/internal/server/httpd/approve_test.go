@@ -33,7 +33,7 @@ func TestTheApproveButtonPostsWhatItsPageDisplays(t *testing.T) {
 			t.Errorf("%s: pressed %+v", path, p)
 		}
 	}
-	// Without a line, the press would be a retry.
+	// Without the fields of the approve command, the button would act as a retry.
 	for _, name := range []string{"sources", "plan"} {
 		form.Set(name, "x")
 		alice.do(http.MethodPost, "/runs/2/approve", form).want(t, http.StatusBadRequest, "does not name a plan")

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Why a gate has nothing for the viewer to press or copy.
+// The reasons why a gate shows the viewer no button and no command.
 const (
 	needsWriter = "Approving needs write permission on the repository."
 	needsOther  = "This plan waits for someone else's approval."

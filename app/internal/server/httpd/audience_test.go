@@ -22,7 +22,8 @@ func (s *site) TeamMember(_ context.Context, org, team, login string) (member bo
 	return org+"/"+team == "acme/platform" && login == "member", err
 }
 
-// awaitApproval makes pull request 1, whose plan is the first, wait for an approval. It returns the plan's line.
+// awaitApproval makes pull request 1, whose plan is the first, wait for an approval. It returns the plan's approve
+// command.
 func (s *site) awaitApproval(repo engine.Repo, row note.Row) report.Line {
 	_, plan, err := s.server.Facts.Plan(s.t.Context(), 1)
 	must(s.t, err)

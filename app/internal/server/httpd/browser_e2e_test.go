@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// A browser that has a run's page open fetches it again for each update, and once
-// more at the end; then it leaves the server alone.
+// A browser with a run's page open fetches it again for each update, and once more at the end. Then it sends no more
+// requests.
 func TestABrowserFollowsARunToItsEnd(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}}, nil)

@@ -17,8 +17,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A browser that has the page of a run open which failed looks again now and then, until
-// a later run took it up.
+// A browser that shows a failed run refreshes it periodically, until a later run exists.
 func TestABrowserLooksAgainAtARunThatWaitsForAPerson(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}}, nil)

@@ -65,7 +65,7 @@ func (h *buttons) pressOnRun(w http.ResponseWriter, r *http.Request) {
 	p := commands.Press{Run: run, URL: runURL(row.ID)}
 	if action := chi.URLParam(r, "action"); action == actionFreeze || action == actionUnfreeze {
 		p.Freeze = postedFreeze(r, row.Env, "")
-	} else if gate := r.PostFormValue("gate"); gate != "" && action == actionWaive { // its approval is still to come
+	} else if gate := r.PostFormValue("gate"); gate != "" && action == actionWaive { // return to the gate, still unapproved
 		p.URL = note.GateURL(p.URL, gate)
 	}
 	h.press(w, r, repo, p)
@@ -89,11 +89,11 @@ func (h *buttons) pressOnPull(w http.ResponseWriter, r *http.Request) {
 // press runs a button, then returns to its page.
 func (h *buttons) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p commands.Press) {
 	user, action := viewerOf(r).user, chi.URLParam(r, "action")
-	if user.Instance != repo.Instance { // an operator can read it, but the login is somebody else's there
+	if user.Instance != repo.Instance { // on another forge, the same login is a different person
 		h.access.refuse(w, r, errNoAccess)
 		return
 	}
-	back, _ := url.Parse(p.URL) // made by its handler
+	back, _ := url.Parse(p.URL) // the button's handler built this URL, so it is valid
 	if number, err := strconv.Atoi(r.URL.Query().Get("pull")); err == nil {
 		back, _ = url.Parse(hosting.PullPath(repo.Key(), number))
 	}

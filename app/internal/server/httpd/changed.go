@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// hidesChanges reports whether a run's status fails to say that it changed something.
+// hidesChanges reports whether a run with this status may have changed resources, although the status does not say so.
 func hidesChanges(status string) bool {
 	return status != string(report.Applied) && status != string(run.Running)
 }
@@ -25,7 +25,7 @@ func unfinished(runs []storage.ListedRun) []storage.ListedRun {
 	return slices.DeleteFunc(slices.Clone(runs), func(run storage.ListedRun) bool { return !hidesChanges(run.RunSummary.Status) })
 }
 
-// withChanges ends a verdict with what the run changed, unless its status says that.
+// withChanges appends what a run changed to its one-line verdict, unless its status already says that.
 func withChanges(verdict, status string, roots changelog.Roots, words wording) string {
 	if len(roots) == 0 || !hidesChanges(status) {
 		return verdict
@@ -67,7 +67,7 @@ func reportedVerdict(b reports.Body) string {
 		case m.Status == report.MemberFailed && m.Cause == "" && !m.Moved:
 			started = append(started, record.RootChanges{Root: m.Member, Outcome: record.OutcomeFailed, Resources: m.Resources})
 		case m.Status != report.MemberApplied:
-		case rep.ChangeSet == nil, inRound[m.Member]: // its plan is not known
+		case rep.ChangeSet == nil, inRound[m.Member]: // the report does not have the plan that it applied
 			started = append(started, record.RootChanges{Root: m.Member, Outcome: record.OutcomeUnknown})
 		case !cover.Nothing(rep.ChangeSet, m.Member, true):
 			root := record.RootChanges{Root: m.Member, Outcome: record.OutcomeApplied}

@@ -28,7 +28,7 @@ func TestAWaitingRunSaysWhatItChanged(t *testing.T) {
 	s.operator().get("/").want(t, http.StatusOK, "failed, possibly partly applied")
 
 	s.waitingRun(repo, "stage", 3, nil)
-	for _, stored := range []string{"summary", "json_remove(summary, '$.changed')"} { // the latter as by an earlier version
+	for _, stored := range []string{"summary", "json_remove(summary, '$.changed')"} { // earlier versions lack "changed"
 		_, err := s.db.Write.ExecContext(t.Context(), "UPDATE runs SET summary = "+stored)
 		must(t, err)
 		for _, path := range []string{"/", "/runs", "/runs/2"} {

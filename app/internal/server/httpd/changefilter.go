@@ -72,8 +72,8 @@ func (f changeFilter) needed() int {
 	return f.page * pageSize
 }
 
-// besides returns the search words that are not whole words of some labels. A part of a label must not match: "app" is
-// not in "applied".
+// besides returns the search words that do not occur in labels as whole words. For example, "app" does not occur in
+// "applied".
 func (f filter) besides(labels ...string) filter {
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",.;:()`\"", r) }
 	return lists.Without(f, strings.FieldsFunc(strings.ToLower(strings.Join(labels, " ")), isSeparator))

@@ -97,7 +97,7 @@ func (h *historyPages) addLedgers(ctx context.Context, log *changeLog, repos []s
 	ledgers, errs := h.reader.readLedgers(ctx, repos, log.filter, n)
 	for i, repo := range repos {
 		switch gone := errors.Is(errs[i], store.ErrNotFound); {
-		case gone && log.filter.repo == "": // it would fail every download from now on
+		case gone && log.filter.repo == "": // only warn, or every later download would fail
 			log.warnings = append(log.warnings, repo.FullName()+" is no longer served, so its changes are not listed.")
 		case gone:
 			log.unread = append(log.unread, repo.FullName()+" is no longer served, so its changes are not listed.")

@@ -35,7 +35,7 @@ func (h *historyPages) changes(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	page := pages.Changes{Frame: h.out.frame(r, "Changes", "changes"), List: log.view()}
-	page.Notice = "" // the list's problems say it
+	page.Notice = "" // the list has its own warnings about unreadable repositories
 	status := http.StatusOK
 	if page.List.Refusal != "" {
 		status = http.StatusBadRequest

@@ -244,7 +244,7 @@ func TestMissingChangesAreReported(t *testing.T) {
 	v.get("/changes.csv").want(t, http.StatusServiceUnavailable, "Cannot read acme/other")
 	v.get("/changes.csv?repo="+s.repoKeyOf(t, 0)).want(t, http.StatusOK, "aws_subnet.old")
 
-	must(t, os.RemoveAll(remote)) // the clone may be behind now
+	must(t, os.RemoveAll(remote)) // without its remote, the clone may be stale
 	v.get("/changes.csv?repo="+s.repoKeyOf(t, 0)).want(t, http.StatusServiceUnavailable, "Cannot read acme/infra")
 
 	alice := s.signedIn("alice")

@@ -47,7 +47,7 @@ func addResources(r *http.Request, page *pages.Root, all []changelog.ManagedReso
 	c.Matching = len(all)
 	number, _ := strconv.Atoi(r.URL.Query().Get("page"))
 	pageCount := (len(all) + resourcesPerPage - 1) / resourcesPerPage
-	number = max(1, min(number, pageCount)) // the page says which ones it shows
+	number = max(1, min(number, pageCount)) // clamp an invalid number; the page shows its range
 	c.First = (number-1)*resourcesPerPage + 1
 	c.Last = min(number*resourcesPerPage, len(all))
 	pageURL := func(n int) string {

@@ -35,7 +35,7 @@ func TestARootListsItsResourcesOutputsAndReaders(t *testing.T) {
 	net.lacks(t, incomplete)
 	byPull := v.get(s.rootPath("net") + "&q=%231")
 	byPull.wantRows(t, "aws_subnet.new", "module.network")
-	byPull.want(t, http.StatusOK, "aws_subnet.old") // in the history
+	byPull.want(t, http.StatusOK, "aws_subnet.old") // in the root's history
 
 	db := v.get(s.rootPath("db"))
 	db.wantRows(t, `main\[0\]</code></a></td>.*#2`, `main\[1\].*may not exist.*failed`)

@@ -20,7 +20,8 @@ func TestFiltersFindRowsBeyondTheFirstPage(t *testing.T) {
 		s.waitingRun(repo, "prod", n, nil)
 	}
 	must(t, s.server.Facts.Audit(t.Context(), repo, hosting.AuditRow{Actor: "dana", Detail: "password=hunter2"}))
-	_, err := s.db.Write.ExecContext(t.Context(), `UPDATE runs SET summary = '{"status":"waiting"}' WHERE id = 3`) // of an earlier version
+	// Store a summary as an earlier version did.
+	_, err := s.db.Write.ExecContext(t.Context(), `UPDATE runs SET summary = '{"status":"waiting"}' WHERE id = 3`)
 	must(t, err)
 	for path, want := range map[string]int{
 		"/runs?q=%232": 1, "/runs?q=author-3-x+superseded": 1, "/runs?q=author-3-x+failed": 0, v.get("/runs?q=change").find(`href="([^"]+)">Older`): 8,

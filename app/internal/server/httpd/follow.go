@@ -32,7 +32,7 @@ const (
 	patience = 10 * time.Second
 )
 
-// story returns a run's events after a sequence number, and whether the run has ended. If so, they include its last
+// A story returns a run's events after a sequence number, and whether the run has ended. If so, they include its last
 // event.
 type story func(r *http.Request, after int64) (news []store.RunEvent, over bool, err error)
 
@@ -142,7 +142,7 @@ func (f *follower) look(r *http.Request) (news []store.RunEvent, over bool, err 
 	return news, over, err
 }
 
-// ofRun returns the story of one of this server's runs. It reads the status before the events, so that an ended run
+// ofRun returns the events of one of this server's runs. It reads the status before the events, so that an ended run
 // has all of them.
 func (c *catalog) ofRun(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
 	id, err := pathID(r)

@@ -26,7 +26,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// followed is a server with one run of it, and the clock of its followers.
+// followed is a server with one run, and the ticker that paces its live updates.
 type followed struct {
 	t       *testing.T
 	db      *store.DB
@@ -197,9 +197,9 @@ func TestAFollowerGetsOneUpdateATickAndGoesOnWhereItWasCutOff(t *testing.T) {
 		t.Errorf("went on with %+v", m)
 	}
 	f.over()
-	f.ticks <- time.Time{} // one of the two
+	f.ticks <- time.Time{} // one tick for each of the two streams
 	f.ticks <- time.Time{}
-	// Only the run itself knows that no pass follows.
+	// The event run-done comes only when the run has ended, because it might have planned again.
 	if m := next(t, again); m.Event != "progress" || m.Types[0] != "run-done" {
 		t.Errorf("at its end: %+v", m)
 	}
@@ -217,8 +217,7 @@ func TestAFollowerGetsOneUpdateATickAndGoesOnWhereItWasCutOff(t *testing.T) {
 	}
 }
 
-// A run page follows 200 members with no more than one update a second to the
-// browser, which is one a tick, however much happens between two.
+// A run's page gets at most one update a tick, however much its 200 members do between ticks.
 func TestAFollowerOf200MembersGetsOneUpdateATick(t *testing.T) {
 	t.Parallel()
 	const members, ticks = 200, 4

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// allRuns is the parameter that asks a list for the idle runs too.
+// allRuns is the query parameter that makes a list include the runs that did nothing.
 const allRuns = "all"
 
 func asksForAllRuns(r *http.Request) bool { return r.URL.Query().Get(allRuns) == "1" }

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// runToShow is askedRun, without the approvals that were revoked or have lapsed since the run stopped.
+// runToShow is like askedRun, but omits the approvals that were revoked or became invalid after the run stopped.
 func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo, error) {
 	row, run, repo, err := c.askedRun(r)
 	if err != nil {
@@ -20,7 +20,7 @@ func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo
 	return row, lapses.In(run), repo, err
 }
 
-// lapsesOf reads the lapsed approvals of some runs in one query, by run ID.
+// lapsesOf reads, by run ID and in one query, the approvals that became invalid after some runs stopped.
 func (gr *gateReader) lapsesOf(ctx context.Context, runs []storage.ListedRun) (map[int64]gather.Lapses, error) {
 	keys := make([]storage.RepoFact[gather.Lapses], len(runs))
 	for i, run := range runs {

@@ -102,7 +102,7 @@ func (rr *rootReader) openIndex(ctx context.Context, repo store.Repo, shelf stor
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if waited { // the other request may have built it
+	if waited { // another request held the lock, and may have built the index
 		shelf.DropAhead()
 	}
 	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), client, current, shelf)

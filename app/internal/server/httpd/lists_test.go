@@ -18,8 +18,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A state holds every plan of an apply. A list shows what is kept beside it, so that a
-// state that can't even be read keeps no list from being shown.
+// Lists read a run's summary and not its large state, so an unreadable state breaks no list.
 func TestListsOfRunsReadNoStates(t *testing.T) {
 	t.Parallel()
 	db := sqltest.Open(t)

@@ -26,7 +26,7 @@ func TestPagesShowAllThatTheyOffer(t *testing.T) {
 			t.Fatal(err)
 		}
 		paths := []string{note.GateURL(fmt.Sprintf("/runs/%d", f.journal.ID()), w.Gate.Name)}
-		if kind != applygates.Hotfix { // which no list offers
+		if kind != applygates.Hotfix { // no list shows a hotfix gate
 			paths = append(paths, "/", "/gates")
 		}
 		for _, path := range paths {

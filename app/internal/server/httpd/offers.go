@@ -57,8 +57,8 @@ func (o offered) button(action, label string) pages.Button {
 	return button(o.r, o.repo.Key(), o.path, action, label)
 }
 
-// gate adds the buttons that post the gate's displayed line, or says why the viewer has none. pullURL is
-// where a review can be given.
+// gate adds the buttons that submit the gate's approve command, or says why the viewer has none. pullURL is where a
+// review can be given.
 func (o offered) gate(g *pages.Gate, pullURL string) {
 	if !viewerOf(o.r).address(o.repo, g) {
 		return
@@ -89,7 +89,7 @@ func (o offered) gate(g *pages.Gate, pullURL string) {
 	}
 }
 
-// byReview reports whether an approving review approves the plan of a line.
+// byReview reports whether an approving review has the same effect as an approve command.
 func (o offered) byReview(line report.Line) bool {
 	return slices.ContainsFunc(o.Gates, func(g commands.GateOffer) bool {
 		return g.ByReview && g.Line.Op == line.Op && g.Line.Gate == line.Gate && digest.Same(g.Line.Digest, line.Digest)

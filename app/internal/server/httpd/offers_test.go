@@ -29,7 +29,7 @@ func (r response) lacks(t *testing.T, text string) {
 	}
 }
 
-// newWaitingSite has a run at /runs/2 that waits for the returned line, and a signed-in writer.
+// newWaitingSite has a run at /runs/2 that waits for the returned approve command, and a signed-in writer.
 func newWaitingSite(t *testing.T) (*site, engine.Repo, report.Line, *visitor) {
 	t.Helper()
 	s := newSite(t, engine.GitHub)
@@ -119,7 +119,7 @@ func TestEachDenialHasItsOwnWaiver(t *testing.T) {
 	}
 	action := page.find(`class="waive" method="post" action="([^"]+)"`)
 	alice.do(http.MethodPost, action, form).want(t, http.StatusOK, "waiver was recorded")
-	form.Del("finding") // that would be an approval
+	form.Del("finding") // without it, the form would be an approval
 	alice.do(http.MethodPost, action, form).want(t, http.StatusBadRequest, "does not name a denial")
 	if p := s.presses; len(p) != 1 || p[0].Approve != line || p[0].Finding != own {
 		t.Errorf("presses: %+v", p)

@@ -36,7 +36,7 @@ func TestOverviewBeforeTheFirstRepositoryIsRead(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, engine.GitHub)
 	s.signedIn("alice").get("/").want(t, http.StatusOK, "still reading its repositories")
-	s.server.Listed = func() []Listed { // it resolves during the request
+	s.server.Listed = func() []Listed { // the repository is stored during the request
 		return []Listed{{Name: "acme/infra", Key: s.seed(1, "infra", report.Failed).Key(), Asked: true}}
 	}
 	s.operator().get("/").want(t, http.StatusOK, ">acme/infra</a></td>")

@@ -21,8 +21,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Whoever approves a round sees what its plan does: on the page of the run, by name,
-// and on a page of its own, whole.
+// The approver of a round sees its plan: the named resources on the run's page, and all of it on its own page.
 func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}, {"app"}}, map[string][]string{"app": {"net"}})
@@ -91,8 +90,7 @@ func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	}
 }
 
-// Under a rule that this version does not enforce no page has a line to copy, since no
-// approval opens the gate.
+// Under a rule that this version cannot enforce, no page has an approve command, since no approval would open the gate.
 func TestNoPageHasALineToCopyWhereNobodyCanApprove(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}}, nil)
@@ -118,7 +116,7 @@ func TestNoPageHasALineToCopyWhereNobodyCanApprove(t *testing.T) {
 	}
 }
 
-// Whoever looks at a run that failed is led to the one that took it up.
+// The page of a failed run links to the later run that continued it.
 func TestTheRunPageLeadsToALaterRun(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}}, nil)
@@ -138,7 +136,7 @@ func TestTheRunPageLeadsToALaterRun(t *testing.T) {
 	}
 }
 
-// The page of a run that failed says what carries it on, as its note does.
+// The page of a failed run says how to resume it, as its note does.
 func TestTheRunPageOfAFailedRunSaysHowItGoesOn(t *testing.T) {
 	t.Parallel()
 	f := newFollowed(t, [][]string{{"net"}}, nil)
@@ -200,7 +198,7 @@ func TestTheRunPageShowsHowEachGatedWaveStandsWhileItRuns(t *testing.T) {
 	}
 }
 
-// A link that only one forge has leads nowhere on the others.
+// Each forge has its own form of a pull request's URL.
 func TestAPullRequestIsLinkedWhereItsForgeHasIt(t *testing.T) {
 	t.Parallel()
 	for kind, want := range map[engine.ForgeKind]string{

@@ -56,7 +56,8 @@ func (h *pullPages) plan(r *http.Request) (pages.Page, error) {
 	return page, err
 }
 
-// askedPass returns the planned pass that a request names. a may be nil.
+// askedPass returns the plan whose number is in the request's path: 0 is an apply's first plan, and later ones plan
+// some roots again. a may be nil.
 func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) {
 	if a == nil {
 		return 0, nil, store.ErrNotFound
@@ -69,7 +70,7 @@ func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) 
 	return n, passes[n], nil
 }
 
-// passPlan returns the plan of one pass of a run. Pass 0 is the first plan, and later passes plan some roots again.
+// passPlan returns the page of one of a run's plans. 0 is the first, and later ones plan some roots again.
 func (h *runPages) passPlan(r *http.Request) (pages.Page, error) {
 	row, kept, repo, err := h.catalog.runToShow(r)
 	if err != nil {

@@ -31,7 +31,7 @@ func (h *pullPages) addPullState(ctx context.Context, page *pages.Plan, repo eng
 		if err != nil {
 			return err
 		}
-		state.Gate.Notices, _, _ = strings.Cut(state.Gate.Notices, "\n") // this page lists all that its summary has
+		state.Gate.Notices, _, _ = strings.Cut(state.Gate.Notices, "\n") // drop the summary: this page has the whole plan
 		g := words.pullGate(page.PR, state.Gate)
 		g.Named = namedIn(note.NewOffer(plan.Report.Line(), asked))
 		page.Asks = []pages.Gate{g}

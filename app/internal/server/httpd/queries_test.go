@@ -64,7 +64,8 @@ func queriesByPage(t *testing.T, size int) map[string]int64 {
 	for i, m := range merges {
 		s.record(remote, record.Changes{Commit: m.Commit, Timestamp: day(i + 1), Roots: appliedIn("r0", did("create", "a."+roots[i], i+1))})
 	}
-	_, err := s.db.Write.ExecContext(ctx, `UPDATE runs SET summary = '' WHERE env = 'prod'`) // of an earlier version
+	// Store a summary as an earlier version did.
+	_, err := s.db.Write.ExecContext(ctx, `UPDATE runs SET summary = '' WHERE env = 'prod'`)
 	must(t, err)
 	c := &counter{driver: s.db.Read.Driver()}
 	must(t, s.db.Read.QueryRowContext(ctx, `SELECT file FROM pragma_database_list`).Scan(&c.path))

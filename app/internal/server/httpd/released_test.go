@@ -133,7 +133,7 @@ func writeAPI(t *testing.T, dir string) {
 		paths = append(paths, fmt.Sprint("/runs/", run.ID))
 	}
 	document := askAPI(t, server, "/openapi.yaml").Body
-	if bytes.Contains(document, []byte("/pulls/{id}:")) { // fe3da051 lacks these routes
+	if bytes.Contains(document, []byte("/pulls/{id}:")) { // older releases lack these routes
 		paths = append(paths, "/rules")
 		for number := 1; number <= 6; number++ { // the demo has five
 			paths = append(paths, fmt.Sprintf("/pulls/%d?repository=acme/infra", number))

@@ -18,7 +18,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// shownRepair is a repair as pages show it. Its apply is nil unless it waits.
+// shownRepair is a repair, a request to replace resources, correct drift or release a lock, as pages show it. Its apply
+// is nil unless it waits.
 type shownRepair struct {
 	shownRun
 
@@ -94,7 +95,7 @@ func (h *runPages) repair(r *http.Request) (pages.Page, error) {
 	return page, nil
 }
 
-// repairPlan is the whole plan of one pass, with a filter.
+// repairPlan returns the page with one of a repair's plans in full, with a filter.
 func (h *runPages) repairPlan(r *http.Request) (pages.Page, error) {
 	shown, err := h.waits.askedRepair(r)
 	if err != nil {

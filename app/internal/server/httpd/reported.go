@@ -150,7 +150,7 @@ func (c *catalog) report(r *http.Request) (store.Report, reports.Body, error) {
 	return row, b, nil
 }
 
-// ofReport returns the story of a run on another machine, as far as it was reported.
+// ofReport returns the events of a run on another machine, as far as it was reported.
 func (c *catalog) ofReport(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
 	row, b, err := c.report(r)
 	if err != nil {

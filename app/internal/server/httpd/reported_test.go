@@ -31,7 +31,7 @@ func newReported(t *testing.T, token string) *httptest.Server {
 	return newTicking(t, token, nil)
 }
 
-// newTicking has the clock of its followers in the test's hands.
+// newTicking starts a server whose live updates are paced by ticks.
 func newTicking(t *testing.T, token string, ticks chan time.Time) *httptest.Server {
 	t.Helper()
 	db := sqltest.Open(t)
@@ -68,7 +68,7 @@ func send(t *testing.T, method, url, token string, body []byte) (code int, text 
 	return resp.StatusCode, string(answer)
 }
 
-// told is a run of two components, one of which failed and blocks the other.
+// told returns the report of a run of two components, one of which failed and blocks the other.
 func told(t *testing.T, name string, done bool) []byte {
 	t.Helper()
 	b := reports.Body{Schema: 1, Run: reports.Run{ID: "77-1", Repo: "acme/infra", Env: "prod", Op: "green-1", Stage: "apply", Commit: strings.Repeat("a", 40)}}
@@ -234,7 +234,7 @@ func TestAnEmptyReportHasAPage(t *testing.T) {
 		body := fmt.Sprintf(`{"schema":1,"run":{"id":"%d","repo":"r","env":"e","op":"","stage":"apply","commit":""},"events":null%s}`, i, report)
 		code, text := send(t, http.MethodPost, server.URL+"/api/v1/reports", reportsToken, []byte(body))
 		if code == http.StatusBadRequest {
-			continue // a report is read as strictly as the document in it
+			continue // a report with an invalid change set is refused
 		}
 		if page, html := send(t, http.MethodGet, fmt.Sprintf("%s/reports/%d", server.URL, i+1), "", nil); code != http.StatusNoContent || page != http.StatusOK {
 			t.Errorf("%d: %d %s, its page %d %s", i, code, text, page, html)

@@ -79,7 +79,7 @@ func addRoots(view *pages.RepositoryPage, repo repoRoots) {
 				counted.Behind++
 			}
 			trouble := pages.Trouble{Env: counted.Name, Root: root.Name, URL: root.URL, Status: root.Status, Reason: root.Reason}
-			// A commit without a pull request has no other place on the page.
+			// List a waiting direct push here, since the page's pull requests do not show it.
 			pushed := root.Status == string(rootstate.Waiting) && slices.ContainsFunc(root.Pending, func(m pages.Merge) bool { return len(m.Pulls) == 0 })
 			if pushed || slices.Contains(stopped, rootstate.State(root.Status)) {
 				view.Troubles = append(view.Troubles, trouble)
@@ -154,7 +154,7 @@ func (h *pullPages) statesAround(ctx context.Context, repo store.Repo, numbers [
 	}
 }
 
-// needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.
+// needs reports whether a pull request waits for the viewer in an environment. For an operator, that is for anyone.
 func (h *pullPages) needs(r *http.Request, repo store.Repo, state pullview.PullState) bool {
 	row := state.Row
 	user := viewerOf(r).user
@@ -169,7 +169,7 @@ func (h *pullPages) needs(r *http.Request, repo store.Repo, state pullview.PullS
 	return strings.EqualFold(state.Author, user.Login)
 }
 
-// progressOf returns how far a pull request has got in each place that it affects.
+// progressOf returns how far a pull request has got in each environment that it affects.
 func progressOf(repo store.Repo, number int, states []pullview.PullState) pages.Progress {
 	p := pages.Progress{PullRef: pages.PullRef{Number: number, URL: hosting.PullPath(repo.Key(), number)}, Merged: pullview.ChangeStateOf(states) == engine.Merged}
 	for _, state := range states {

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Pull requests merge in any order, so no run or root need name the one with the highest number.
+// Pull requests merge in any order, so the one with the highest number may not be named by any run or root.
 func TestARepositoryListsFinishedPullRequestsAboveItsNewestRun(t *testing.T) {
 	t.Parallel()
 	s := newAPISite(t, false, engine.GitHub)

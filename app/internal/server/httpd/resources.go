@@ -75,7 +75,7 @@ func (h *runPages) readApplyLog(ctx context.Context, key string, row store.Run, 
 			continue
 		}
 		if m := passes.Member(name); m != nil && m.Status == run.Applied {
-			step.HeadSize = 0 // the step's status already says what the start of its log would
+			step.HeadSize = 0 // all its changes succeeded, so the start of its log need not be read
 		}
 		names[step.ID] = name
 		own = append(own, step)
@@ -110,7 +110,7 @@ func (l *applyLog) status(e changeset.Entry, member run.Status, recorded executo
 	return string(result.Outcome), ""
 }
 
-// plannedEntries returns the changes of each member, from the last pass that planned it.
+// plannedEntries returns the changes of each member, from the last time that the apply planned it.
 func plannedEntries(a *applying.Apply) []changeset.Entry {
 	byMember := map[string][]changeset.Entry{}
 	for _, p := range append([]*applying.Pass{&a.Pass}, a.Further()...) {

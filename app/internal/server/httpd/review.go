@@ -78,7 +78,8 @@ func focus(r *http.Request, page *pages.Run, id int64) {
 	}
 }
 
-// addHotfixes links to the hotfixes that a run offers. A hotfix is an exception, so only the one that was asked for has a button.
+// addHotfixes links to the gates at which a component can apply ahead of earlier environments. Such a hotfix is an
+// exception, so only the one that the URL asks for has a button.
 func (h *runPages) addHotfixes(r *http.Request, page *pages.Run, shown shownRun, run hosting.Run) {
 	for _, hotfix := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
 		if hotfix.Gate != askedGate(r) {

@@ -88,7 +88,7 @@ func (h *rootPages) rootPage(r *http.Request, repo repoRoots, env inventory.Env,
 		check.URL += at
 		page.CheckDrift = check
 	}
-	if r.URL.Query().Get("requested") == actionDrift { // not as often as a log, because the page fetches the repository
+	if r.URL.Query().Get("requested") == actionDrift { // refresh slowly, because the page fetches the repository
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
@@ -131,7 +131,7 @@ func (h *rootPages) rootPage(r *http.Request, repo repoRoots, env inventory.Env,
 func (h *rootPages) addChanges(r *http.Request, page *pages.Root, repo repoRoots, env inventory.Env, root inventory.Root, runs []storage.ListedRun, links pullLinks) error {
 	ctx := r.Context()
 	known, readErr := h.reader.readRoot(r, repo, env, root, runs)
-	if readErr != nil { // a plan alone would show resources that were destroyed since
+	if readErr != nil { // without the history, a plan would list destroyed resources
 		page.Problems = append(page.Problems, "Cannot read the history: "+h.inventory.Stage.Words(ctx, readErr))
 		page.Contents.Incomplete = true
 		return links.fill(ctx, h.facts)
@@ -177,7 +177,7 @@ func (l pullLinks) toChanges(repo store.Repo, known auditing.Root) {
 func addHistory(r *http.Request, page *pages.Root, known auditing.Root, repo store.Repo, runs []storage.ListedRun, links pullLinks) {
 	words, asked := wording(repo.Instance), filterOf(r)
 	history := known.Changes
-	if len(history) == 0 { // the filter is not a full address
+	if len(history) == 0 { // no resource has exactly that address, so search for the words
 		history = slices.DeleteFunc(known.Newest, func(c auditing.Change) bool {
 			return !asked.matches(links.to(repo, c.Pulls...), append(words.names(c.Approvers), c.Address, c.From)...)
 		})

@@ -53,7 +53,7 @@ type rootReader struct {
 	log       *slog.Logger
 }
 
-// readRoots reads the viewer's repositories, or the one repository and place that the address names.
+// readRoots reads the viewer's repositories, or the one repository and environment that the URL names.
 func (rr *rootReader) readRoots(r *http.Request) ([]repoRoots, error) {
 	q := r.URL.Query()
 	repos, reposErr := rr.catalog.readableRepos(r)
@@ -67,7 +67,7 @@ func (rr *rootReader) readRoots(r *http.Request) ([]repoRoots, error) {
 	})
 }
 
-// readRootsOf reads the wanted places of some repositories, and returns those in the same order.
+// readRootsOf reads the wanted environments of some repositories, and returns those in the same order.
 func (rr *rootReader) readRootsOf(ctx context.Context, repos []store.Repo, newest []storage.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
 	drift, driftErr := rr.facts.AllDrift(ctx, newest)
 	subjects, subjectsErr := rr.facts.Subjects.ToSettle(ctx)
@@ -104,7 +104,7 @@ func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []s
 	}
 	read, err := parallel.Catch(func() (inventory.Repo, error) { return rr.inventory.Read(ctx, key, branches, runs) })
 	out.Repo = read
-	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
+	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // ErrNotFound means no longer served
 		rr.log.Error("reading roots", "repository", repo.FullName(), "error", err)
 		out.err = err
 		out.Problems = append(out.Problems, repoUnread)
@@ -174,7 +174,7 @@ func (h *rootPages) roots(r *http.Request) (pages.Page, error) {
 			page.Groups = append(page.Groups, repo.view(env, links))
 		}
 	}
-	// Each offer asks the forge, so a list of several environments only links to them.
+	// Deciding which buttons work costs requests to the forge, so a list of several environments only links to them.
 	if len(repos) == 1 && len(page.Groups) == 1 {
 		repo, g := repos[0].stored, &page.Groups[0]
 		g.Freeze = h.offerer.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Project))

@@ -56,7 +56,7 @@ func (s *site) declare(stopped map[string]record.Stop, roots ...string) (remote 
 	return remote, merges
 }
 
-// waitingRun stores an open pull request and an apply of it that waits for the returned line.
+// waitingRun stores an open pull request and an apply of it that waits for the returned approve command.
 func (s *site) waitingRun(repo engine.Repo, env string, number int, edit func(*applying.Apply)) report.Line {
 	t, ctx, f := s.t, s.t.Context(), s.server.Facts
 	sources, err := digest.Parse("jcs1-sha256:" + strings.Repeat("ab", 32))

@@ -47,7 +47,7 @@ func (s shownRun) gate() pages.Gate {
 	return g
 }
 
-// needs returns the owners and waivers that a gate lacked when the run ended.
+// needs returns the owners' approvals and the waivers that a gate lacked when the run ended.
 func (s shownRun) needs(name string) []pages.Need {
 	closed := applying.ClosedGates(s.a)
 	for i, g := range closed {
@@ -58,7 +58,7 @@ func (s shownRun) needs(name string) []pages.Need {
 	return nil
 }
 
-// plan returns the URL of the plan of a pass. Pass 0 is the run's first plan.
+// plan returns the URL of one of the run's plans. 0 is the first, and later ones plan some roots again.
 func (s shownRun) plan(pass int) string {
 	if s.a.Set == nil {
 		return ""
@@ -141,8 +141,8 @@ func (s shownRun) pullsOf(plan *planning.PlanSet) []*pages.PullLink {
 	return own
 }
 
-// rounds returns the rounds of an apply, with the outputs that their members read. A waiting round has an approve
-// command, unless a later run has decided it.
+// rounds returns the rounds of an apply, with the outputs that their members read. decided means that a later run
+// exists, so a waiting round is shown as superseded and has no approve command.
 func (s shownRun) rounds(decided bool) []pages.Round {
 	var out []pages.Round
 	for _, r := range s.rep.Rounds {

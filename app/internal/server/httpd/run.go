@@ -117,7 +117,7 @@ func markRunning(rep report.Report, passes run.Passes) {
 // lookAgain is the number of seconds between refreshes of a page that waits for a user.
 const lookAgain = 15
 
-// heldReads returns the changed outputs that held members read, apart from those that a round shows.
+// heldReads returns the outputs that have changed since their readers were planned, except those that a round shows.
 func heldReads(a *applying.Apply) []pages.Read {
 	asked, passes := map[string]bool{}, a.Passes()
 	for _, round := range a.Report.Rounds {
@@ -137,8 +137,8 @@ func heldReads(a *applying.Apply) []pages.Read {
 	return out
 }
 
-// runGates shows the gates the run waits at, or the approvals it applied under. A
-// gate that a later run decided is no longer one to approve.
+// runGates shows the gates the run waits at, or the approvals it applied under. Once a later run exists, this run's
+// gates can no longer be approved.
 func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, kept hosting.Run) error {
 	rep := shown.rep
 	newest, err := h.facts.Runs.Newest(r.Context(), shown.row.RunTarget)
@@ -152,7 +152,7 @@ func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, ke
 	case page.Message != rep.Message:
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
-	// A waiting gate is at the top of the page, so only its reads are left to show below.
+	// A waiting gate is shown at the top of the page, so the list below has only the changed outputs of its round.
 	page.Rounds = slices.DeleteFunc(shown.rounds(decided), func(r pages.Round) bool { return r.Waits && r.Number == 0 })
 	if shown.a.State.Via == record.ViaGate {
 		g := shown.gate()

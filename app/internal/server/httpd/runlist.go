@@ -22,7 +22,7 @@ func (c *catalog) runLines(r *http.Request, limit int) (lines []pages.RunLine, o
 	newest := map[store.RunTarget]int64{}
 	for _, run := range runs {
 		newest[run.RunTarget] = run.ID
-		if run.Overtaken != nil { // by a run that the database lacks
+		if run.Overtaken != nil { // a newer run exists, but is not in the database
 			newest[run.RunTarget] = math.MaxInt64
 		}
 	}

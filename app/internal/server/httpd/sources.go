@@ -25,7 +25,7 @@ func sourceOf(cause, commit string, pulls []*pages.PullLink) pages.ChangeSource 
 		source.Label = causeWords(cause)
 	case cause == record.ForRelease:
 		source.Label = "Release of"
-	default: // the pull request only has the comment that asked for it
+	default: // the pull request only has the comment that requested this change
 		source.Label = causeWords(cause) + ", requested on"
 	}
 	return source

@@ -44,7 +44,7 @@ func (rr *rootReader) storedStandings(ctx context.Context, subjects []store.Subj
 	return all, err
 }
 
-// deriveRoots sets the standings of a repository's roots.
+// deriveRoots computes the status of each root of a repository.
 func (rr *rootReader) deriveRoots(ctx context.Context, repo *repoRoots, merges []mergestatus.Entry) (err error) {
 	repo.standings = map[inventory.Place][]rootStanding{}
 	for _, env := range repo.Envs {

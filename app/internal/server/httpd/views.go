@@ -38,7 +38,8 @@ type overviewPages struct {
 }
 
 func (h *overviewPages) home(r *http.Request) (pages.Page, error) {
-	// Read before the stored repositories, or one that resolves in between would be in neither list.
+	// Read the configured repositories before the stored ones, or one that is stored in between would be in neither
+	// list.
 	listed := h.listed()
 	repos, err := h.catalog.readableRepos(r)
 	if err != nil {

@@ -44,7 +44,8 @@ type stop struct {
 	buttons []string
 }
 
-// notPages are the routes that answer with something other than a page. TestEveryRouteShowsOnlyWhatTheViewerMayRead has them.
+// notPages are the routes that answer with something other than a page. TestEveryRouteShowsOnlyWhatTheViewerMayRead
+// tests them.
 var notPages = []string{
 	"/healthz", "/readyz", "/metrics", "/assets/*", "/auth/sign-in", "/auth/callback", "/operator", "/changes.csv",
 	"/runs/{id}/events", "/reports/{id}/events", "/logs/{key:[0-9a-f]+}/{id}",
@@ -236,7 +237,7 @@ func (tr tour) freeze() {
 	must(tr.t, gather.FreezesFact("main").Save(ctx, tr.server.Facts, tr.repo, []gather.Freeze{{Env: "prod", Hold: hold}}))
 }
 
-// The server neither plans nor applies such an environment, so it offers only to approve and to freeze.
+// The server neither plans nor applies an environment that runs in CI, so it offers only to approve and to freeze.
 func pagesOfCI(t *testing.T) {
 	t.Parallel()
 	tr := newTour(t, engine.GitLab, httptest.NewServer)

@@ -44,12 +44,12 @@ type Root struct {
 	// Outputs are the names that its code declares. They are all of them only if OutputsKnown.
 	Outputs      []string
 	OutputsKnown bool
-	// Applied is the newest merge that changed it and that it is up to date with. Pending are the later ones.
+	// Applied is the newest merge that changed the root and has been applied to it. Pending are the later ones.
 	Applied Merge
 	Pending []Merge
 }
 
-// Env has the roots of a place, sorted by name.
+// Env has the roots of an environment, sorted by name.
 type Env struct {
 	Place
 
@@ -153,7 +153,8 @@ func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs
 	return repo, err
 }
 
-// eachBranch fetches and reads the branches that Read lists. An error becomes a problem with reading what.
+// eachBranch fetches and reads the branches that Read lists. An error is added to repo.Problems, with what as its
+// subject.
 func (r *Reader) eachBranch(ctx context.Context, repo *Repo, others []string, what string, read func(_ repository.Bound, branch string) error) error {
 	branches := append([]string{repo.Client.DefaultBranch}, others...)
 	for i := 0; i < len(branches); i++ {

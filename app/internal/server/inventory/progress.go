@@ -16,8 +16,8 @@ import (
 // anyRoot stands for the roots of a merge that does not name them.
 const anyRoot = ""
 
-// checkpoint has each root's newest merge up to a completely applied commit, by the name that the root has
-// there. Those records no longer change, so a later read stops there.
+// checkpoint caches the newest merge of each root, up to a commit that is completely applied. Its keys are the roots'
+// names at that commit. Older records no longer change, so a later read stops at the checkpoint.
 type checkpoint struct {
 	commit string
 	merges map[string]Merge
@@ -43,7 +43,7 @@ type progress struct {
 	last checkpoint
 	// recent has the merges after last by root, newest first.
 	recent map[string][]Merge
-	// renamed has the renames among those.
+	// renamed has the renames of roots in the recent merges.
 	renamed rootstate.Renames
 }
 
@@ -128,7 +128,7 @@ func (p *progress) readApplied() error {
 		for _, name := range roots {
 			merges[name] = cmp.Or(merges[name], m)
 		}
-		if m.Unsure { // it may have reverted any older merge
+		if m.Unsure { // this merge may have reverted any older one
 			break
 		}
 	}

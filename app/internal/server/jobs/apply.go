@@ -96,7 +96,8 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	return w.save(ctx, client, job, done, journal, time.Since(start))
 }
 
-// keepIfInterrupted ends the job of an archived repository, unless it has a run to resume once that is in use again.
+// keepIfInterrupted handles the apply job of an archived repository. It snoozes the job if a run must be resumed once
+// the repository is unarchived, and otherwise ends it.
 func (w *applyWorker) keepIfInterrupted(ctx context.Context, a ApplyArgs) error {
 	running, err := w.runningIDs(ctx, a)
 	if err != nil || len(running) == 0 {
@@ -131,7 +132,7 @@ func (w *applyWorker) save(ctx context.Context, client *repository.Client, job *
 		}
 		return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 	})
-	if err != nil || done.Report.Status == report.Planned { // it has not ended yet
+	if err != nil || done.Report.Status == report.Planned { // the apply has not ended yet
 		return err
 	}
 	w.Metrics.Applied(string(done.Report.Status), took)
@@ -177,7 +178,7 @@ func (w *applyWorker) apply(ctx context.Context, client *repository.Client, a Ap
 		return w.start(ctx, in, a, s, c)
 	}
 	stored, err := w.Facts.Run(ctx, id)
-	if err == nil && stored.Status != hosting.RunRunning { // its job has just ended
+	if err == nil && stored.Status != hosting.RunRunning { // the run's own job has just finished it
 		err = errOtherApply
 	}
 	if err == nil {

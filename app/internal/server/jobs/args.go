@@ -45,11 +45,11 @@ type EventArgs struct{}
 // Kind implements river.JobArgs.
 func (EventArgs) Kind() string { return "event" }
 
-// ReconcileArgs reconciles a pull request, a branch or a merge queue's commit. Generation counts the changes that it must
-// cover.
+// ReconcileArgs reconciles a pull request, a branch or a merge queue's commit. Generation is the subject's change
+// counter when the job was queued.
 type ReconcileArgs struct {
 	RepoKey    string `json:"repo"`
-	Subject    string `json:"subject"` // kind
+	Subject    string `json:"subject"` // the kind, such as store.SubjectPull
 	Name       string `json:"name"`
 	Generation int64  `json:"generation"`
 }
@@ -183,7 +183,8 @@ func (UnreadArgs) Kind() string { return "unread" }
 
 // SweepArgs starts the sweep, which checks every repository for work that a lost webhook would have caused.
 type SweepArgs struct {
-	// Reload keeps the sweep after a reload from counting as a duplicate of one that has the old settings.
+	// Reload makes the sweep after a reload a distinct job, so that it is not dropped as a duplicate of one with the
+	// old settings.
 	Reload string `json:"reload,omitempty"`
 }
 
@@ -196,7 +197,7 @@ func (SweepArgs) InsertOpts() river.InsertOpts { return lowPriority() }
 // SweepRepoArgs sweeps one repository. Name is as in the server's settings.
 type SweepRepoArgs struct {
 	Name   string `json:"name"`
-	Reload string `json:"reload,omitempty"` // of its sweep
+	Reload string `json:"reload,omitempty"` // copied from SweepArgs
 }
 
 // Kind implements river.JobArgs.
@@ -212,9 +213,9 @@ func lowPriority() river.InsertOpts {
 	return opts
 }
 
-// Time limits of a job. The timeout of one step is added, so that it comes first.
+// Time limits of a job. The timeout of one step is added to them, so that a step times out before its job does.
 const (
 	shortJobTimeout = 5 * time.Minute
-	planTimeout     = 8 * time.Hour // includes the turns of other jobs
+	planTimeout     = 8 * time.Hour // includes waiting for other jobs' Terraform processes
 	applyTimeout    = 24 * time.Hour
 )

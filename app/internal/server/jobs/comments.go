@@ -44,7 +44,7 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	}
 	if err := w.readEarlierStops(ctx, client, a); errors.Is(err, &river.JobSnoozeError{}) {
 		return err
-	} else if err != nil { // their own jobs report it
+	} else if err != nil { // the earlier comments' own jobs report the error
 		w.Log.WarnContext(ctx, "earlier comments are not read first", "error", err)
 	}
 	result, err := w.comments.readComment(ctx, client, a.Ref, a.Delivery)
@@ -226,7 +226,7 @@ func (r *commentReader) readForRecord(ctx context.Context, client *repository.Cl
 	switch {
 	case errors.Is(readErr, &river.JobSnoozeError{}):
 		return readErr
-	case result == commands.Gone: // the forge is slow to return it, or it was just deleted
+	case result == commands.Gone: // the forge does not return the comment yet, or it was deleted
 		readErr = river.JobSnooze(lockWait)
 	case readErr == nil:
 		return nil

@@ -117,8 +117,8 @@ func (j *Jobs) interruptApplies(ctx context.Context, dir string) {
 	}
 }
 
-// markPlansCancelled replaces each failed plan of a cancelled job with a report of the cancel. That has no source hashes,
-// so a change of the base branch does not restart the plan either.
+// markPlansCancelled replaces each failed plan of a cancelled job with a report of the cancel. That report has no
+// hashes of inputs, so a change of the base branch does not restart the plan either.
 func markPlansCancelled(plans []planning.PullPlan, a PlanArgs, cancelled error) (err error) {
 	for i := 0; cancelled != nil && err == nil && i < len(plans); i++ {
 		if p := &plans[i]; p.Report.Status == report.PlanFailed {

@@ -19,8 +19,9 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// A job that was running in several crashes of the server is a suspect. Suspects run one at a time, so that the next crash
-// has one cause. An apply cannot wait for its turn, because it must renew its lease, so it is allowed more crashes.
+// A job that was running in several crashes of the server is suspected of causing them. Such jobs run one at a time, so
+// that the next crash shows the cause. An apply cannot wait for its turn, because it must renew its lease, so it is
+// allowed more crashes.
 const (
 	crashLimit      = queue.Suspect + 1
 	applyCrashLimit = queue.Suspect + 3
@@ -56,7 +57,7 @@ func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(co
 	}
 	if !isApply {
 		key := []string{"suspect"}
-		if job.Kind == queuePart { // its plan may be a suspect too, and waits for it
+		if job.Kind == queuePart { // parts use another lock, since their plan job may hold this one
 			key = append(key, job.Kind)
 		}
 		unlock, err := tryLock(ctx, g.replica, key...)
@@ -122,7 +123,7 @@ func (g *crashGuard) showAside(ctx context.Context, a commonArgs, aside gather.A
 		a.Branch = a.Name
 	}
 	if a.Branch == "" && a.Subject != store.SubjectPull {
-		return nil // it has no commit to show a status on
+		return nil // the job has no commit to show a status on
 	}
 	client, err := g.Sites.Open(ctx, a.repoKey())
 	if err != nil {
@@ -138,7 +139,7 @@ func (g *crashGuard) showAside(ctx context.Context, a commonArgs, aside gather.A
 	return g.Reconciler.PullSetAside(ctx, client, number, aside)
 }
 
-// RetrySetAside implements hosting.Queue.
+// RetrySetAside implements hosting.Queue. It retries the jobs that were postponed for crashing the server.
 func (q *Queue) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
 	waiting, err := q.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
 	if err != nil {

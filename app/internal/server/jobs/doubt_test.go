@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A planner that does not answer is asked soon, then rarely, and given up after
-// unplannedRetryPeriod: a broken merge must not keep a worker busy.
+// A merge that fails to plan is retried soon, then rarely, and given up after unplannedRetryPeriod. A broken merge must
+// not keep a worker busy.
 func TestAMergeInDoubtIsTriedSoonThenRarelyAndNotForever(t *testing.T) {
 	t.Parallel()
 	tries, tried := 0, time.Duration(0)

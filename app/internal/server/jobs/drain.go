@@ -115,7 +115,7 @@ func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) e
 			if err := g.storeTx(ctx, tx); err != nil {
 				return err
 			}
-			// A delivery that failed meanwhile queued no job, as a duplicate of this one. Its transaction
+			// A delivery that failed meanwhile queued no job, because that was a duplicate of this one. Its transaction
 			// locks this job's row, so completing the job first makes the next query see that delivery.
 			if _, err := river.JobCompleteTx[driver](ctx, tx, job); err != nil {
 				return err
@@ -154,7 +154,7 @@ type deliveryBatch struct {
 	writes   []func(ctx context.Context, tx *sql.Tx) error
 	seen     map[engine.Repo]*sourceRepo
 	guid     string // of the delivery that is being handled
-	failed   error  // the last one; some deliveries wait
+	failed   error  // the last error; if set, some deliveries must be retried
 }
 
 // sourceRepo is the repository that a delivery is from. ignored says why its deliveries are ignored, and err why they must
@@ -247,7 +247,7 @@ func causedByChant(client *repository.Client, d store.Delivery, event engine.Eve
 	case engine.ChangeUpdated, engine.ChangeClosed: // chant's own pull requests are planned like any other
 		return false
 	}
-	if d.Event == "workflow_run" { // its sender only started the run
+	if d.Event == "workflow_run" { // the sender is whoever started the workflow, which may be chant
 		return false
 	}
 	return !client.SharedAccount || d.Event == "status"
@@ -261,7 +261,7 @@ func (g *deliveryBatch) sourceOf(ctx context.Context, repo engine.Repo) *sourceR
 	s := &sourceRepo{}
 	g.seen[repo] = s
 	s.client, s.err = g.open(ctx, repo)
-	if errors.Is(s.err, forges.ErrNotFound) { // or it was transferred
+	if errors.Is(s.err, forges.ErrNotFound) { // it may have been transferred to another installation
 		g.jobs.Sites.Moved(repo)
 		s.client, s.err = g.open(ctx, repo)
 	}

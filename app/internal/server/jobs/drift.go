@@ -114,7 +114,7 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 			return retryLater(err)
 		}
 		for _, at := range bound.Places(branch, w.Stage.DefaultEnv) {
-			if at.Env.InCI() { // the server has no credentials for it
+			if at.Env.InCI() { // the server has no credentials for this environment
 				continue
 			}
 			i := slices.IndexFunc(stored, func(d storage.Drift) bool { return d.Env == at.Env.Name && d.Project == at.Project })
@@ -222,7 +222,7 @@ func needsCorrection(d storage.Drift, last *applying.Apply) bool {
 		return len(d.Roots) > 0
 	}
 	if len(d.Roots) == 0 {
-		return d.Error == "" // it finds no changes, which ends the run
+		return d.Error == "" // the correction will find no changes, which ends the waiting run
 	}
 	return last.Report.Status != report.Failed // a failed apply is never retried automatically
 }
@@ -263,8 +263,8 @@ func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (storage.Drift, 
 	return checks[i], true, nil
 }
 
-// clearDrift returns a write that removes the roots of a successful apply from the stored check.
-// If a merge leaves some, they are checked again, which opens a correction at the new commit.
+// clearDrift returns a write that removes the roots of a successful apply from the stored drift check. If drifted roots
+// remain after the apply of a merge, it queues a new check, which starts a correction at the new commit.
 func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applying.Apply) (func(*sql.Tx) error, error) {
 	d, found, err := w.driftOf(ctx, a)
 	return func(tx *sql.Tx) error {

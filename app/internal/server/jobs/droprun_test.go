@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// The files of what still lives stay, however the state directory is named.
+// The files of a running apply are not removed, whatever the path of the state directory.
 func TestTheDirectoryOfARunStaysWhileItsApplyLives(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "no [pattern]", "apply-1")

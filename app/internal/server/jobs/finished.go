@@ -20,7 +20,7 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 	}
 	b, err := s.site.BoundAt(ctx, tip)
 	if err != nil {
-		return repository.ForUser(err) != nil // only a commit fixes the declaration
+		return repository.ForUser(err) != nil // an invalid declaration needs a new commit, which moves a ref
 	}
 	judged := b.Green != nil && b.Green.Branch == branch
 	if judged && s.refs[tags+green.GreenPrefix+tip] == "" {
@@ -30,7 +30,7 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 		if judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
 			return false
 		}
-		if at.Env.InCI() { // a CI job records it, but the server starts the job for a repair
+		if at.Env.InCI() { // CI records the merges, but the server starts the CI job for a repair
 			if due, err := repairing.Due(ctx, s.site, at.Project, at.Env.Name, s.Stage.Now()); err != nil || due != nil {
 				return false
 			}

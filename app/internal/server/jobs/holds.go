@@ -22,8 +22,8 @@ import (
 // inboxPage is how many unprocessed deliveries an apply examines. With more, it waits for them.
 const inboxPage = 100
 
-// stopInInbox reports whether an unprocessed webhook may announce a revocation, freeze or cancel. Read the unread items
-// after calling it, because processing moves such a webhook there.
+// stopInInbox reports whether an unprocessed webhook may announce a revocation, freeze or cancel. Call it before
+// reading UnreadItems, because processing a webhook moves it from the inbox to that list.
 func (j *Jobs) stopInInbox(ctx context.Context, client *repository.Client) (bool, error) {
 	pending, pendingErr := j.Deliveries.Pending(ctx, inboxPage)
 	waiting, err := j.Deliveries.Waiting(ctx, client.Repo, inboxPage)
@@ -45,9 +45,9 @@ func (j *Jobs) stopInInbox(ctx context.Context, client *repository.Client) (bool
 	return false, nil
 }
 
-// checkUnread reports whether an apply may start. While an announced comment that could stop it is unread, it snoozes the
-// job, and it completes the job if the comment stays unreadable. A job with an interrupted run continues, to store its
-// results; the comment then stops its next step.
+// checkUnread reports whether an apply may start. A webhook may have announced a comment that could stop the apply, but
+// that has not been read yet. It then snoozes the job, or completes it if the comment stays unreadable. A job with an
+// interrupted run continues, to store its results; the comment then stops its next step.
 func (w *applyWorker) checkUnread(ctx context.Context, client *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
 	a := job.Args
 	inInbox, inboxErr := w.stopInInbox(ctx, client)
@@ -66,15 +66,15 @@ func (w *applyWorker) checkUnread(ctx context.Context, client *repository.Client
 	if err := finish(ctx, w.DB, job, func(*sql.Tx) error { return nil }); err != nil {
 		return false, err
 	}
-	// The hold may have ended while this job ran, and the next job was then dropped as a duplicate.
+	// The comment may have been read while this job ran, and the next job was then dropped as a duplicate.
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}
 	return false, w.Queue.Raise(ctx, client.Repo, hosting.BranchOf(a.Branch))
 }
 
-// heldNow reports whether an unread item holds the apply back. It uses a client of its own, so that the apply does not start
-// from what was cached here.
+// heldNow reports whether an unread comment or review blocks the apply. It opens its own client, so that the apply does
+// not start from what is cached here.
 func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool, _ error) {
 	client, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
@@ -84,13 +84,13 @@ func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool
 	return len(items) > 0, wait, err
 }
 
-// holdSteps returns the check with which each step first waits for the announced comments that could stop it.
+// holdSteps returns a check that runs before each step, and waits for any unread comment that could stop the apply.
 func (w *applyWorker) holdSteps(client *repository.Client, job *river.Job[ApplyArgs], c *control) runctl.Held {
 	return func(ctx context.Context, pulls []int) (string, error) {
 		for {
 			inInbox, inboxErr := w.stopInInbox(ctx, client)
 			items, err := w.Reconciler.Unread(ctx, client.Repo)
-			// A cancel is stored before its hold ends, so it is read after the hold.
+			// Poll for a cancel last: it is stored before its comment leaves the unread list, so none is missed.
 			if err := errors.Join(inboxErr, err, c.poll(ctx, w.DB, job.JobRow)); err != nil {
 				return "", err
 			}
@@ -144,7 +144,8 @@ func (w *recordWorker) holdMerges(client *repository.Client) runctl.Held {
 	}
 }
 
-// finishHeld completes a record job that has stopped at a merge with an unread revocation. Reading that queues the next job.
+// finishHeld completes a record job that has stopped at a merge with an unread revocation. The next job is queued once
+// the revocation has been read.
 func (w *recordWorker) finishHeld(ctx context.Context, client *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
 	err := finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if len(records) == 0 { // reconciling the branch would queue this job again at once
@@ -155,7 +156,7 @@ func (w *recordWorker) finishHeld(ctx context.Context, client *repository.Client
 	if err != nil {
 		return err
 	}
-	// The hold may have ended while this job ran, and the next job was then dropped as a duplicate.
+	// The revocation may have been read while this job ran, and the next job was then dropped as a duplicate.
 	if items, err := w.Reconciler.Unread(ctx, client.Repo); err != nil || len(items.Objections(pull)) > 0 {
 		return err
 	}

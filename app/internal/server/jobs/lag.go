@@ -65,7 +65,7 @@ func (g *deliveryBatch) announced(ctx context.Context, client *repository.Client
 	return err
 }
 
-// editUnreadTx edits the list, and returns the items that hold back fewer applies than before.
+// editUnreadTx edits the list of unread comments and reviews, and returns those that now block fewer applies.
 func (u *UnreadItems) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
 	err := storage.FactOf(repo.Key(), hosting.UnreadFact()).EditTx(ctx, u.db, tx, u.now(), func(before unread.List) unread.List {
 		after := edit(before)
@@ -100,8 +100,8 @@ func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit fun
 	return err
 }
 
-// resolveHolds marks chant's comments about some unreadable items as resolved. A comment about a cancel stays, because
-// the cancelled applies still wait.
+// resolveHolds edits chant's comments that said that an unreadable comment blocks applies, to mark them as resolved.
+// One about a cancel stays, because the cancelled applies still wait.
 func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
 	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
 		client, err := u.sites.Open(ctx, repo.Key())
@@ -133,7 +133,8 @@ func (u *UnreadItems) missing(ctx context.Context, client *repository.Client, re
 	return u.askAgain(item.Due)
 }
 
-// unreadable tells users of an overdue item that holds applies back. Calling it again changes nothing.
+// unreadable tells users that an overdue comment or review still cannot be read, and blocks applies. Calling it again
+// changes nothing.
 func (u *UnreadItems) unreadable(ctx context.Context, client *repository.Client, item unread.Item, delivery string) error {
 	if len(item.Stops) == 0 {
 		return nil
@@ -144,7 +145,7 @@ func (u *UnreadItems) unreadable(ctx context.Context, client *repository.Client,
 	err := u.EditUnread(ctx, client.Repo, func(l unread.List) unread.List {
 		return l.Released(item, func(s unread.Stop) bool { return s.Verb == unread.Cancel })
 	})
-	if err != nil || delivery == "" { // a sweep reconciles what waits anyway
+	if err != nil || delivery == "" { // without a webhook this is a sweep, which reconciles the branches anyway
 		return err
 	}
 	return u.queue.wakeAll(ctx, client.Repo.Key())
@@ -198,7 +199,8 @@ func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) e
 	return again
 }
 
-// listed removes an item that the forge now lists. A comment stays under its new ID, ref, until its commands have run.
+// listed removes a comment or review from the unread list, now that the forge returns it. A comment stays on the list
+// under its ID, ref, until its commands have run.
 func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unread.Item, ref engine.CommentRef, delivery string) error {
 	edit := func(l unread.List) unread.List {
 		stored, found := l.Find(item)

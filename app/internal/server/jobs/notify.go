@@ -157,7 +157,7 @@ func (n *announcer) notifyFailures(ctx context.Context, client *repository.Clien
 		return err
 	}
 	events := slices.DeleteFunc(applyEvents(a, failed, nil, applying.RangeOf(a).Pulls), func(e notify.Event) bool { return e.Type != notify.Failed })
-	events[0].ID = eventID(a.Token, notify.Failed+" "+failed[0]) // the run may have more such events
+	events[0].ID = eventID(a.Token, notify.Failed+" "+failed[0]) // a run can send several failure events
 	write, err := n.notifyRun(ctx, client.Repo, a, events, reasons)
 	if err != nil {
 		return err
@@ -183,7 +183,7 @@ func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying
 				return err
 			}
 		}
-		if a.Fresh { // the next run says what is stuck
+		if a.Fresh { // the apply plans again, and the next run stores the reasons
 			return nil
 		}
 		return storage.FactOf(repo.Key(), notifiedFact(a)).SaveTx(ctx, n.db, tx, told, n.now())

@@ -14,7 +14,7 @@ func TestANotificationCountsAllThatWaits(t *testing.T) {
 	t.Parallel()
 	want := []notify.Change{{Root: "app", Create: 1, Update: 1, Replace: 1, Destroy: 1, Forget: 1, RunsCode: 3}}
 	for _, kind := range offertest.Kinds {
-		if kind == applygates.Hotfix { // nobody is asked for one
+		if kind == applygates.Hotfix { // a hotfix gate sends no notification
 			continue
 		}
 		events := applyEvents(offertest.At(t, kind).Apply, nil, []string{"app"}, func(string) []int { return nil })

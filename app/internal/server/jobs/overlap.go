@@ -70,7 +70,7 @@ func (w *applyWorker) takeSlot(ctx context.Context, job *river.Job[ApplyArgs]) (
 		}
 		s.byEnv[s.key] = s.env
 	}
-	othersRun := len(running) > 0 && len(s.env.without(running)) == 0 // none is left for this job to resume
+	othersRun := len(running) > 0 && len(s.env.without(running)) == 0 // every running run already has a job
 	mustWait := job.Args.runsAlone() && othersRun
 	if s.env.planner != nil || mustWait {
 		return nil, river.JobSnooze(lockWait)
@@ -134,7 +134,7 @@ func (w *applyWorker) adopt(ctx context.Context, s *applySlot, run int64) error 
 
 // runOf returns the stored run that an apply job has adopted, or 0.
 func runOf(job *rivertype.JobRow) (id int64) {
-	_ = json.Unmarshal(job.Output(), &id) // it has none before that
+	_ = json.Unmarshal(job.Output(), &id) // the output is empty until a run is adopted
 	return id
 }
 
@@ -157,8 +157,8 @@ func (w *applyWorker) overlap(ctx context.Context, client *repository.Client, a 
 	return o, nil
 }
 
-// join has the running applies record what they have finished and reserve their other roots. It returns the input of an
-// apply that runs beside them.
+// join makes the running applies record the roots that they have finished, and reserve their other roots. It returns
+// the input of an apply that runs beside them.
 func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applying.Overlap, newest hosting.Run) (applying.ApplyInput, error) {
 	for _, a := range o.Running {
 		if err := applying.HandOver(ctx, in.Client, a, w.Stage.Now()); errors.Is(err, applying.ErrNotUnderWay) {
@@ -206,7 +206,7 @@ func (j *slotJournal) Save(ctx context.Context, a *applying.Apply) error {
 	}
 	before := j.reserved
 	j.reserved = len(applying.Reserved(a))
-	if j.reserved == before || j.reserved == 0 { // the end of the apply wakes the branch anyway
+	if j.reserved == before || j.reserved == 0 { // when no root is reserved, the apply's end wakes the branch
 		return nil
 	}
 	return j.worker.Reconciler.Wake(ctx, j.client.Repo, a.Branch)

@@ -24,7 +24,7 @@ const (
 	queuePart = "part"
 	// partPoll is how often a plan looks for finished parts.
 	partPoll = 100 * time.Millisecond
-	// partAttempts leaves room for the crashes after which a job is set aside.
+	// partAttempts exceeds crashLimit, so that crashGuard postpones a crashing job before River gives up on it.
 	partAttempts = crashLimit + 3
 )
 
@@ -108,8 +108,8 @@ func (p *partJobs) Plan(ctx context.Context, parts []planning.Part) ([][]byte, e
 	return results, nil
 }
 
-// insertParts returns the index of each part by the ID of its job. A part that an earlier attempt has
-// queued is not queued again, even if it has ended, so the loss of the plan's own worker costs no finished part.
+// insertParts returns the index of each part by the ID of its job. A part that an earlier attempt has queued is not
+// queued again, even if it has ended, so the loss of the plan's own worker does not lose a finished part.
 func (p *partJobs) insertParts(ctx context.Context, parts []planning.Part) (map[int64]int, error) {
 	a := p.plan.Args
 	name, err := p.Queue.queueIn(ctx, queuePart, a.RepoKey, parts[0].Env)
@@ -122,7 +122,7 @@ func (p *partJobs) insertParts(ctx context.Context, parts []planning.Part) (map[
 		opts.UniqueOpts.ByState = append(slices.Clone(unfinishedStates), rivertype.JobStateCompleted)
 		opts.MaxAttempts = partAttempts
 		opts.Priority = pools.Priority(i)
-		if a.Replaces != 0 { // nobody waits for it
+		if a.Replaces != 0 { // nobody waits for a plan that replaces an outdated one
 			opts.Priority = pools.Last
 		}
 		args := partArgs{Part: part, RepoKey: a.RepoKey, Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Plan: p.plan.ID, Created: p.plan.CreatedAt.UTC()}

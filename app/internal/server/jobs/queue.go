@@ -93,7 +93,7 @@ func (q *Queue) branches(ctx context.Context, repo engine.Repo, defaultBranch st
 // QueuePlan implements hosting.Queue.
 func (q *Queue) QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	first := PlanArgs{RepoKey: repo.Key(), Number: number, Head: head, BaseBranch: baseBranch}
-	// A job that a person has asked for has other arguments, so both would run.
+	// Skip this if a person has requested the same plan. That job has other arguments, so River would run both.
 	asked := first
 	asked.Again = true
 	isAsked := func(job *rivertype.JobRow) bool {

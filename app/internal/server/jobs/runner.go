@@ -70,7 +70,7 @@ func (r *Runner) Use(j *Jobs) {
 // Pause lets no job start before the next Use.
 func (r *Runner) Pause() { r.paused.Store(true) }
 
-// Start requeues the jobs of killed processes, removes their files, and starts to work.
+// Start requeues the jobs of killed processes, removes their files, and starts the workers.
 func (r *Runner) Start(ctx context.Context) error {
 	resumed, err := r.replica.Start(ctx)
 	if err != nil {
@@ -104,7 +104,7 @@ func (r *Runner) Stop(ctx context.Context) error {
 	if err != nil {
 		err = r.client.StopAndCancel(hard)
 	}
-	// This has its own timeout, because a replica that does not sign off counts as crashed.
+	// This has its own timeout, because a replica that does not remove its row counts as crashed.
 	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	return errors.Join(err, r.replica.Stop(leaving))

@@ -47,13 +47,13 @@ func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs
 	s := &repoSweep{Jobs: w.Jobs, name: job.Args.Name, visits: w.swept.take(job.Args.Name)}
 	defer w.swept.put(s.name, s.visits)
 	err := s.run(ctx)
-	if errors.Is(err, matching.ErrArchived) { // each sweep then asks the forge, and visits everything once it is in use again
+	if errors.Is(err, matching.ErrArchived) { // forget the visits, so that all is checked if it is unarchived
 		s.visits.repoKey = ""
 		clear(s.visits.last)
 		return nil
 	}
 	if s.missing {
-		return nil // listed, and not installed yet
+		return nil // the settings list it, but chant is not installed there yet
 	}
 	w.Sites.Swept(s.name, err)
 	if errors.Is(err, errLowBudget) {
@@ -61,7 +61,7 @@ func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs
 		return nil
 	}
 	if _, temporary := retryAfter(err); err != nil && !temporary {
-		s.visits.repoKey = "" // it may have moved
+		s.visits.repoKey = "" // the repository may have moved, so resolve its name again
 	}
 	return retryLater(err)
 }

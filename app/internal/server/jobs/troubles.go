@@ -83,7 +83,7 @@ func (m *troubleMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do 
 	}
 	err := do(ctx)
 	t := troubleOf(job, err, m.jobs.Stage.Now())
-	tooEarly := err != nil && t.Kind == "" // the stored reason stays until this one is worth showing
+	tooEarly := err != nil && t.Kind == "" // keep the stored reason until the new one is worth showing
 	if fact.Name() == "" || tooEarly || ctx.Err() != nil {
 		return err
 	}

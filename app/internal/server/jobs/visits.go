@@ -16,7 +16,7 @@ const quietAfter = 2 * time.Minute
 type sweepItem struct {
 	name        string
 	fingerprint string
-	// quiet is the time from which every further change alters the fingerprint.
+	// quiet is the time from which every further change is certain to alter the item's fingerprint.
 	quiet time.Time
 	// period is how often it is visited without a change.
 	period time.Duration

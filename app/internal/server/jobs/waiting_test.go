@@ -23,8 +23,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(sqltest.Main(m)) }
 
-// Transactions run side by side on PostgreSQL: one delivery may begin to wait
-// while the job that hands on the others of its repository is completed.
+// Transactions run concurrently on PostgreSQL, so a delivery can fail just as the job that retries its repository's
+// deliveries completes. It must still be retried.
 func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -50,7 +50,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	if err := inbox.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// As deliveryBatch.take does where a delivery cannot be handled now.
+	// Mark a delivery as waiting, as deliveryBatch.take does if it cannot be handled now.
 	wait := func(tx *sql.Tx, id int64) error {
 		_, queued := j.client.InsertTx(ctx, tx, WaitingArgs{Instance: repo.Instance, RepoID: repo.ID}, nil)
 		outcome := []store.DeliveryOutcome{{ID: id, State: store.DeliveryWaiting}}
@@ -59,7 +59,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	if err := d.InTx(ctx, func(tx *sql.Tx) error { return wait(tx, 1) }); err != nil {
 		t.Fatal(err)
 	}
-	<-decoding // the job runs, and has seen the first alone
+	<-decoding // the job is running, and has seen only the first delivery
 	err := d.InTx(ctx, func(tx *sql.Tx) error {
 		if err := wait(tx, 2); err != nil {
 			return err
@@ -76,8 +76,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	}
 }
 
-// workWaiting works the jobs that hand on what waits; the channel tells of each
-// that ended.
+// workWaiting runs the jobs that retry waiting deliveries. The channel gets an event for each job that ends.
 func workWaiting(t *testing.T, j *Jobs) <-chan *river.Event {
 	t.Helper()
 	var err error

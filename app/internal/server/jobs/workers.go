@@ -130,7 +130,7 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	}
 	parts := &partJobs{Jobs: w.Jobs, plan: job}
 	if err := w.plan(ctx, client, job, parts.workers()); err != nil {
-		return err // the next attempt uses the parts
+		return err // keep the finished parts for the next attempt
 	}
 	parts.end(ctx)
 	return nil
@@ -138,7 +138,7 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 
 func (w *planWorker) plan(ctx context.Context, client *repository.Client, job *river.Job[PlanArgs], workers planning.Workers) error {
 	a := job.Args
-	if !w.Queue.ByEnv() { // it may be from before the operator removed the pools
+	if !w.Queue.ByEnv() { // the job may be from before the operator removed the pools
 		a.Env = ""
 	}
 	ctx, control, err := w.control(ctx, job.JobRow)

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/logs"
 )
 
-// late is found out after the scope begins.
+// late is a log attribute whose value is set after it was added to the context.
 type late struct{ run int64 }
 
 func (l *late) LogValue() slog.Value { return slog.Int64Value(l.run) }

@@ -15,7 +15,7 @@ import (
 
 var forge = engine.Instance{Kind: engine.GitLab, Host: "gitlab.com"}
 
-// scrape is what a scraper gets where look answers so.
+// scrape returns the metrics that are served for the given gauges.
 func scrape(t *testing.T, m *metrics.Metrics, now metrics.Now, err error) string {
 	t.Helper()
 	var told error
@@ -95,7 +95,7 @@ func TestWhatAnEndpointRefusesIsCountedAndNothingElse(t *testing.T) {
 	}
 }
 
-// A database that is away takes its own series along and no other.
+// If the database is down, only the series that need it are missing.
 func TestAScrapeGivesWhatItCanWhenTheDatabaseIsAway(t *testing.T) {
 	t.Parallel()
 	m := metrics.New("v1")

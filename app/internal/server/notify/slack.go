@@ -47,7 +47,7 @@ func (e Event) rootLine(root string) string {
 	switch e.Type {
 	case Applied:
 		words = []string{"created", "updated", "replaced", "destroyed"}
-	case Failed: // some of them may have been made
+	case Failed: // some of the planned changes may have been made
 		start = ": the plan had "
 	case Drift:
 		start = ": a correction has "

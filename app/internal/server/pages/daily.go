@@ -63,7 +63,7 @@ type Repair struct {
 	Frame
 
 	Repo, Status, By string
-	Pulls            []*PullLink // the one with the request and its results
+	Pulls            []*PullLink // the pull request with the request and its results
 	Asks             []Gate
 }
 
@@ -75,9 +75,9 @@ type Drift struct {
 	CheckedAt   time.Time
 	CorrectedAt time.Time
 	Roots       []string // that have drifted
-	Commands    []string // that correct the first few of them
+	Commands    []string // commands that correct the first few drifted roots
 	Error       string   // why the check is incomplete
-	RunURL      string   // of the open correction
+	RunURL      string   // of the correction that is in progress
 }
 
 // HasDrift reports whether any environment has been checked for drift.

@@ -67,7 +67,7 @@ func remark(r report.Report, m report.Member, approvers []string) string {
 	if m.Moved {
 		parts = append(parts, "its target moved since the plan, nothing applied")
 	}
-	if !asked { // it is planned again by then
+	if !asked { // a round has planned it again, so these notes would be stale
 		for _, u := range m.UnknownInputs {
 			parts = append(parts, "inputs from "+u.From+"; re-checked on apply ("+u.From+"."+u.Output+")")
 		}

@@ -18,7 +18,7 @@ const (
 	headRoom            = 24
 	frameRoom           = 18 // above the boxes of a group, for its name
 	framePad            = 5
-	maxBoxes            = 24 // of a column; the rest is counted
+	maxBoxes            = 24 // per column; further members are only counted
 	nameRunes           = 22
 	statusRunes         = 30
 )

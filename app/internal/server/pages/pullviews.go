@@ -11,7 +11,8 @@ type RepositoryPage struct {
 	// Troubles are the roots that have failed, are frozen or have drifted. MoreTroubles counts those left out.
 	Troubles     []Trouble
 	MoreTroubles int
-	// Needed wait for the viewer, or for anyone if SignedIn is false. Moving are the other unfinished ones.
+	// Needed are the pull requests that wait for the viewer, or for anyone if SignedIn is false. Moving are the other
+	// unfinished ones.
 	Needed, Moving, Recent []Progress
 	SignedIn               bool
 }

@@ -20,7 +20,7 @@ type PullLink struct {
 type Merge struct {
 	Commit string
 	Pulls  []*PullLink
-	Unsure bool // it is not known to have changed the root
+	Unsure bool // the merge may not have changed the root
 }
 
 // Roots is the list of roots, or their graph.

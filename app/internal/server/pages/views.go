@@ -115,20 +115,20 @@ type Run struct {
 	Verdict        string // the note's heading without its first words
 	Head, Base     string
 	Digest         string
-	Started, Ended time.Time // Ended zero while it runs
+	Started, Ended time.Time // Ended is zero while it runs
 	PlanURL        string
 	Message        string
 	LaterURL       string // of the environment's newest run, if that is not this one
 	Weight         Weight
 	Named          []Named // destroys, replacements, forgets and what runs code
 	Waves          []Wave
-	WaveRows       []WaveRow // of an apply that gates its waves
+	WaveRows       []WaveRow // only for an apply with a gate for each wave
 	Groups         []Group
 	Fallbacks      []Fallback
 	Members        []Member
 	Asks           []Gate // the gates that the run waits at
 	Gates          []Gate // the gates that it has passed
-	Held           []Read // changed outputs that held members read, and that no round shows yet
+	Held           []Read // outputs that changed after their readers were planned, unless a round shows them
 	Rounds         []Round
 	Output         []StepOutput
 	OutputHidden   bool // the viewer may not read logs
@@ -138,11 +138,11 @@ type Run struct {
 	Resources      Resources
 	Button         Button
 	Pulls          []*PullLink
-	Drifted        *Plan // of a drift correction that no longer waits
+	Drifted        *Plan // the plan of a drift correction that no longer waits
 	OtherSteps     bool  // some members are not roots
 	Freeze         Freeze
 	RootsURL       string
-	Hotfixes       []Link // to the gates at which components can go ahead of earlier environments
+	Hotfixes       []Link // links to gates that let components apply before earlier environments
 	AllGatesURL    string // set if Asks leaves some out
 }
 
@@ -168,7 +168,7 @@ type Weight struct{ Destroy, Replace, Forget, Create, Update, Import int }
 // Named is a change that a page always lists by name, such as a destroy.
 type Named struct{ What, Name, Member, Extra string }
 
-// Wave is a column of the picture. Members of one group stand beside each other.
+// Wave is a column of the picture. Members of one group are next to each other.
 type Wave struct {
 	Number  int
 	Status  string // of its gate; "" where waves have none
@@ -178,9 +178,9 @@ type Wave struct {
 // Box is one member in the picture. Needs names members of earlier waves.
 type Box struct {
 	Name, Status string
-	BlockedBy    string // why it did not run; "" for nothing
+	BlockedBy    string // the member that kept it from running, or ""
 	Needs        []string
-	Group        string // applied as one with the others of it; "" for by itself
+	Group        string // its group, or "" if it applies by itself
 	URL          string
 	Reason       string // shown instead of the status
 }
@@ -227,8 +227,8 @@ type Gate struct {
 	Since              time.Time
 	Weight             *Weight // nil when it is not known
 	Named              []Named // what its plan destroys or runs; nil if the page shows that elsewhere
-	Approve            string  // the line to copy; "" when it does not wait
-	Shut               string  // why that line opens nothing; "" where it does
+	Approve            string  // the approve command to copy; "" unless it waits
+	Shut               string  // why no approval can open the gate, or ""
 	SignFlags          string  // appended to the approve command if approvals must be signed
 	Signer             string  // the viewer's account, if that is known
 	RunURL             string
@@ -243,13 +243,13 @@ type Gate struct {
 	Review             Link    // where the viewer has to review first
 	Title              string  // its pull requests, roots and reason
 	ReviewURL          string  // in a list, the page with its button
-	AlsoApproves       []Merge // whose code lacks an approval, and gets one here
+	AlsoApproves       []Merge // unapproved merges whose code this approval also covers
 }
 
 // Need is an owner's approval or a waiver that a plan lacks. Who is empty for a denial that nobody can waive.
 type Need struct {
 	Member, Rule, Who string
-	Finding           string // of a denial, or of a change to the rule
+	Finding           string // identifies the policy denial, or the change to the rule
 	Denied            bool
 	Message           string // of the policy
 	Waive             Button
@@ -279,7 +279,7 @@ type Approval struct {
 	PR         int // 0: no pull request merged it
 	PRURL      string
 	Commit     string
-	Digest     string // approved document; "" when none is
+	Digest     string // of the approved change set; "" if there is none
 	ApprovedBy []string
 	Covers     []string // members
 }
@@ -390,7 +390,7 @@ type Delivery struct {
 	URL                              string
 	GUID, Forge, Event, Action, Repo string
 	Status                           string // queued, waiting, handled, ignored or failed
-	Outcome                          string // what it came to, or why it was ignored
+	Outcome                          string // its result, or why it was ignored
 	At, OutcomeAt                    time.Time
 }
 
@@ -416,7 +416,7 @@ type AuditEntry struct {
 	At                          time.Time
 	Actor, Action, Result, Rule string
 	Repo, Digest, Detail        string
-	Delivery                    string // the forge's id of what led to it, "" for none
+	Delivery                    string // the ID of the webhook that caused it, or ""
 }
 
 func (Message) template() string      { return "message" }

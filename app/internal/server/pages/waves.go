@@ -19,7 +19,7 @@ func WavesOf(r report.Report, needs map[string][]string) []Wave {
 	group, place := map[string]string{}, map[string]int{}
 	for _, g := range r.Groups {
 		for i, m := range g.Members {
-			group[m], place[m] = g.Group, i // dependencies first
+			group[m], place[m] = g.Group, i // g.Members lists dependencies first
 		}
 	}
 	var waves []Wave

@@ -42,7 +42,7 @@ type Env struct {
 // PlanState says what the server has stored for the head of a pull request.
 type PlanState string
 
-// The states. Only a Planned one is decided.
+// The states of a plan. Approvals are evaluated only for Planned.
 const (
 	Planned   PlanState = "planned"
 	Failed    PlanState = "failed"

@@ -44,11 +44,11 @@ func newTokenClient(f config.Connection, network http.RoundTripper, secret strin
 // check verifies the token by itself, because a public repository may answer without a valid one.
 func (c tokenClient) check(ctx context.Context) error {
 	_, err := c.get(ctx, "/user")
-	if c.instance.Kind == engine.GitHub && errors.Is(err, errHidden) { // an installation has no user
+	if c.instance.Kind == engine.GitHub && errors.Is(err, errHidden) { // a GitHub App installation has no user
 		_, err = c.get(ctx, "/installation/repositories?per_page=1")
 	}
 	switch {
-	case c.instance.Kind == engine.Forgejo && errors.Is(err, ErrScope): // valid, and read:user is not needed
+	case c.instance.Kind == engine.Forgejo && errors.Is(err, ErrScope): // the token is valid, and needs no read:user scope
 		return nil
 	case errors.Is(err, errHidden):
 		return ErrBadToken

@@ -27,7 +27,7 @@ type Drift struct {
 	InSync []string `json:"inSync,omitempty"`
 	// CorrectedAt is when an apply last moved a root from Roots to InSync.
 	CorrectedAt time.Time `json:"correctedAt,omitzero"`
-	// Due reports that a later apply has superseded the correction of Roots.
+	// Due reports that a new check is needed, because a later apply has superseded the correction of Roots.
 	Due bool `json:"due,omitempty"`
 	// Unscheduled reports that the server had no schedule, so a person asked for the check.
 	Unscheduled bool `json:"unscheduled,omitempty"`

@@ -58,7 +58,7 @@ func LoadFacts[T any](ctx context.Context, db *store.DB, facts []RepoFact[T]) (m
 	return values, nil
 }
 
-// SaveTx stores a value in the transaction of what follows from it.
+// SaveTx stores a value in the caller's transaction.
 func (f RepoFact[T]) SaveTx(ctx context.Context, db *store.DB, tx *sql.Tx, value T, now time.Time) error {
 	encoded, err := f.Fact.Encode(value)
 	if err != nil {

@@ -39,7 +39,7 @@ func reportOf(t *testing.T, stage report.Stage, status report.Status) report.Rep
 	return r
 }
 
-// An apply is found by every merge it carries, and the newest that carries one is.
+// An apply can be found by each merge that it includes. If several include one, the newest is found.
 func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 	t.Parallel()
 	f := storage.New(sqltest.Open(t), clock)
@@ -71,8 +71,7 @@ func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 	}
 }
 
-// A list shows of a run what its page says, also of one that an earlier version kept,
-// which says nothing of itself beside its state.
+// A list and a run's page agree, also for a run that an earlier version stored without a summary.
 func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 	t.Parallel()
 	db := sqltest.Open(t)
@@ -98,7 +97,8 @@ func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 	if want[3].Status != "running" || want[2].Status != "applied" || want[2].Waits || want[1].Status != "waiting" || !want[1].Waits || !want[0].Waits || want[0].Branch != "main" {
 		t.Errorf("summed up as %+v", want)
 	}
-	for version, next := range []string{"", `summary = '{"status":"running"}' WHERE status != 'running'`, `summary = ''`} { // by this version, saved by an earlier one, kept by that
+	// The summary is current, then left stale by an earlier version, then missing.
+	for version, next := range []string{"", `summary = '{"status":"running"}' WHERE status != 'running'`, `summary = ''`} {
 		if next != "" {
 			if _, err := db.Write.ExecContext(t.Context(), "UPDATE runs SET "+next); err != nil {
 				t.Fatal(err)
@@ -118,7 +118,7 @@ func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 	}
 }
 
-// A server that stood still while another carried its apply on writes nothing over.
+// A server that was suspended while another resumed its apply must not overwrite the stored run.
 func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	t.Parallel()
 	f := storage.New(sqltest.Open(t), clock)
@@ -146,7 +146,7 @@ func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	if k := newest(); k.Apply.Tries != 7 {
 		t.Errorf("it was written over: %+v", k.Apply)
 	}
-	// One whose save did not come through is as it was before it.
+	// After a failed save, the journal can still save.
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := other.Save(gone, apply); err == nil {
@@ -157,7 +157,7 @@ func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	}
 }
 
-// What was planned is read back as it was shown, each plan by what asks for it.
+// Each plan is read back by its own key, exactly as it was shown.
 func TestAPlanIsReadBackAsItWasShown(t *testing.T) {
 	t.Parallel()
 	f := storage.New(sqltest.Open(t), clock)

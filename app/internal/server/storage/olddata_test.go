@@ -73,7 +73,7 @@ func TestReleasedPullRequestsAndRunsAreListed(t *testing.T) {
 				}
 			}
 			all := forgetest.Must(f.PullStates(t.Context(), pulls))
-			if len(all) == 0 && db != releasedDatabases[0] { // the first has no states
+			if len(all) == 0 && db != releasedDatabases[0] { // the oldest release stored no states
 				t.Fatal("no pull request has a state")
 			}
 			for pull, states := range all {

@@ -55,7 +55,7 @@ func ChangedRoots(r report.Report) (names []string) {
 	for _, c := range cmp.Or(r.Green, &report.Green{}).Cover {
 		idle[c.Member] = c.Status == report.NothingDue
 	}
-	for _, round := range r.Rounds { // a new plan may have changes
+	for _, round := range r.Rounds { // a root that is planned again may have changes
 		for _, m := range round.Members {
 			delete(idle, m.Member)
 		}
@@ -137,7 +137,7 @@ type storedSummary struct {
 
 func storedSummaryOf(run hosting.Run) storedSummary {
 	s := storedSummary{RunSummary: Summary(run)}
-	if run.Status == hosting.RunRunning { // it is saved after every step
+	if run.Status == hosting.RunRunning { // skip the costly rest: a running apply is saved after every step
 		return s
 	}
 	s.Changed = applying.Changed(run.Apply)
@@ -154,7 +154,8 @@ type ListedRun struct {
 
 	// Changed is nil if the summary does not say, as while the run is in progress. Facts.Changes always knows.
 	Changed changelog.Roots
-	// Overtaken is set only by NewestRuns. Such a run waits for nothing.
+	// Overtaken is set, only by NewestRuns, if a newer run exists that the database lacks. This run then waits for
+	// nothing.
 	Overtaken *hosting.Overtaken
 }
 

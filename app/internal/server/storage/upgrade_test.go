@@ -130,7 +130,7 @@ func opensWhole(t *testing.T, file string, schema int) {
 
 func TestReleasedPlanOfOpenPullRequestIsFound(t *testing.T) {
 	t.Parallel()
-	for _, db := range releasedDatabases[1:] { // the first has no open pull request
+	for _, db := range releasedDatabases[1:] { // the oldest release's database has no open pull request
 		t.Run(db.release, func(t *testing.T) {
 			t.Parallel()
 			findsOpenPlan(t, db.file)

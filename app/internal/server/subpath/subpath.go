@@ -53,7 +53,8 @@ func Handler(externalURL string, next http.Handler) http.Handler {
 	})
 }
 
-// strip removes the prefix, unless it could be the start of one of chant's own paths. The proxy must strip such a one.
+// strip removes the prefix from a URL. It leaves a prefix that could be the start of one of chant's own paths, which
+// the proxy must strip instead.
 func strip(u url.URL, prefix string) *url.URL {
 	first, _, _ := strings.Cut(prefix[1:], "/")
 	rest, found := strings.CutPrefix(u.EscapedPath(), prefix)
