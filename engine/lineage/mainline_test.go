@@ -22,7 +22,7 @@ func graph(text string) map[string][]string {
 	return parents
 }
 
-// line returns the commits of the path that Find chooses, and the one below them if there is one.
+// line returns the commits of the path that Mainline chooses, and the one below them if there is one.
 // Commits were recorded in the order of their names.
 func line(tip string, parents map[string][]string, marks map[string]lineage.Mark) (commits []string) {
 	runs, below := lineage.Mainline(tip, parents, lineage.BranchRecords{Marks: marks, Timestamp: func(commit string) string { return fmt.Sprintf("%9s", commit) }})
@@ -108,7 +108,7 @@ func TestTheLinePassesEveryTipAndNeverChanges(t *testing.T) {
 }
 
 // checkTurns checks that a line leaves the first parents only at a merge that brings in a marked commit.
-// Callers rely on that to skip Find.
+// Callers rely on that to skip Mainline.
 func checkTurns(t *rapid.T, line []string, parents map[string][]string, marks map[string]lineage.Mark) {
 	var visit func(commit string, seen map[string]bool) (marked bool)
 	visit = func(commit string, seen map[string]bool) (marked bool) {

@@ -18,7 +18,7 @@ const refDelta = 7
 // deltaFrom is the size in bytes from which a tree is sent as a change to its old version.
 const deltaFrom = 4 << 10
 
-// thinPack packs a tag whose commit the remote has, or what [Clone.additions] lists.
+// thinPack packs a tag whose commit the remote has, or what packer.additions lists.
 func (p packer) thinPack(ctx context.Context, id, expected string) ([]byte, error) {
 	top, err := p.objects.cat.info(ctx, id)
 	if err != nil || top.oid != id {
