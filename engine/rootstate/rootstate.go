@@ -124,9 +124,11 @@ func (e Env) Unfinished(line []string) *record.Attempt {
 	return e.Attempt
 }
 
-// Claim records the start of an attempt, which blocks older commits. follows is the token of the
-// attempt that the apply found. If another run has claimed one since, Claim returns [record.ErrTaken].
-// Only the applies whose tokens are in beside keep their reservations.
+// Claim records that an apply starts, after which no older commit may apply. It returns [record.ErrTaken] if
+// another apply has started since the caller read the ledger.
+//
+// The argument follows is the token of the last attempt at that read, line has the branch's commits, and beside has
+// the tokens of the applies that are still running. Only those applies keep their roots reserved.
 func (e *Env) Claim(path Path, attempt record.Attempt, follows string, line []string, beside ...string) error {
 	if e.Attempt != nil && e.Attempt.Token != follows {
 		return fmt.Errorf("%w, at %s", record.ErrTaken, e.Attempt.StartedAt)

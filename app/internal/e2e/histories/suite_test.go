@@ -91,5 +91,5 @@ func setting(name string, fallback uint64) uint64 {
 	return fallback
 }
 
-// onlyCounts reports whether a history goes on after a needless approval, to measure a program that has them.
+// onlyCounts reports whether needless second approvals are counted instead of failing the history.
 func onlyCounts() bool { return setting("HISTORIES_COUNT_NEEDLESS", 0) == 1 }

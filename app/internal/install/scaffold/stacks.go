@@ -48,8 +48,8 @@ func (lay *layout) addStackUnits() error {
 	return nil
 }
 
-// splitAtStack returns the segments of a root's directory. If inStack is true, the last one is the whole path within
-// the outermost stack of its environment, so that the units of nested stacks have one shape.
+// splitAtStack splits a root's directory at slashes. For a unit of a Terragrunt stack, it keeps the path inside the
+// stack as one segment and reports true. Then one pattern matches the units at every depth of nested stacks.
 func splitAtStack(r *Root) (segments []string, inStack bool) {
 	segments = strings.Split(r.Dir, "/")
 	if len(r.VarFiles)+len(r.BackendFiles) > 0 { // relative paths to these files depend on the directory's depth

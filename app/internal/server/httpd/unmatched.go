@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// unmatched lists the settings that match nothing. The overview works without them. Each is shown to operators, and to
-// users who administer every repository that it is about.
+// unmatched lists the settings that match nothing. Each is shown to operators, and to users who administer every
+// repository that it is about. An error is only logged, so that the overview still renders.
 func (h *overviewPages) unmatched(r *http.Request) (shown []pages.Unmatched) {
 	v := viewerOf(r)
 	if h.findUnmatched == nil || !v.operator && !slices.Contains(slices.Collect(maps.Values(v.permissions)), forges.Admin) {
