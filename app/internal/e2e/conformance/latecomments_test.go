@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -16,6 +17,8 @@ func lateComments() []conform {
 		{name: "an approval from before the merge counts without its webhook", run: func(w *world) {
 			pr := w.propose("second")
 			c := w.saysUnheard(pr, w.line(pr, opOf(pr)))
+			// The forge's times have whole seconds, so the server must read the comment in a later one.
+			time.Sleep(time.Until(w.forge.Now().Add(time.Second)))
 			w.green(w.merges(pr, "merge"))
 			w.applied(pr, "second")
 			w.reacted(pr, c, "+1")
@@ -38,7 +41,7 @@ func lateComments() []conform {
 			w.green(sha)
 			w.applied(pr, "second")
 		}},
-		{name: "a late approval counts after the record of the merge", soak: true, alone: &setup{}, run: func(w *world) {
+		{name: "a late approval counts after the record of the merge", soak: true, lacking: onlyOn(engine.GitHub, "only GitHub's lists of comments lag"), alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.forge.LagReads(1000)
