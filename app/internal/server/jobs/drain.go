@@ -247,7 +247,9 @@ func causedByChant(client *repository.Client, d store.Delivery, event engine.Eve
 	case engine.ChangeUpdated, engine.ChangeClosed: // chant's own pull requests are planned like any other
 		return false
 	}
-	if d.Event == "workflow_run" { // the sender is whoever started the workflow, which may be chant
+	// GitHub names the account that started a CI run as the sender of its result. So the result counts even if
+	// chant started the run.
+	if d.Event == "workflow_run" {
 		return false
 	}
 	return !client.SharedAccount || d.Event == "status"
