@@ -23,3 +23,11 @@ func ReadChangesAt(snap *ledger.Snapshot, prefix, env string, commits []string) 
 	}
 	return all, nil
 }
+
+// ReadLastChanges returns when an environment's members and outputs last changed. An invalid record counts as empty, so
+// that the next apply replaces it.
+func ReadLastChanges(snap *ledger.Snapshot, prefix, env string) (record.LastChanges, error) {
+	data, _, err := snap.Read(record.LastChangesPath(prefix, env))
+	last, _ := record.ParseLastChanges(data)
+	return last, err
+}

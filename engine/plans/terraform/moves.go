@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -20,6 +21,30 @@ func Moves(plan digest.Value) []string {
 	}
 	slices.Sort(moved)
 	return moved
+}
+
+// OutputsOf returns the names of the outputs that the paths of [Moves] are in.
+func OutputsOf(moves []string) (names []string) {
+	for _, move := range moves {
+		names = append(names, outputOf(move))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func outputOf(move string) string {
+	name, _, _ := strings.Cut(move, ".")
+	return name
+}
+
+// MovesMade returns the moves of an applied plan without the outputs that have kept their value, as an unknown one may.
+// applied has the values after the apply. A sensitive output always counts as changed.
+func MovesMade(moves []string, planned []OutputChange, applied map[string]digest.Value) []string {
+	kept := map[string]bool{}
+	for _, o := range planned {
+		kept[o.Name] = !o.Before.IsAbsent() && o.Before.String() == applied[o.Name].String()
+	}
+	return slices.DeleteFunc(slices.Clone(moves), func(move string) bool { return kept[outputOf(move)] })
 }
 
 // movedPaths compares the old and new side of one value. It descends only into objects, because no reference reads into

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -49,5 +50,23 @@ func TestAnOutputMovesUnlessThePlanLeavesItsValue(t *testing.T) {
 	}
 	if got := terraform.Moves(decode(t, `{}`)); len(got) != 0 {
 		t.Errorf("a plan without outputs moves %v", got)
+	}
+}
+
+func TestAnUnknownOutputThatKeepsItsValueHasNotMoved(t *testing.T) {
+	t.Parallel()
+	plan := decode(t, `{"output_changes": {
+		"kept":    {"actions": ["update"], "before": "a", "after_unknown": true},
+		"changed": {"actions": ["update"], "before": {"x": 1, "y": 1}, "after": {}, "after_unknown": {"x": true, "y": true}},
+		"added":   {"actions": ["create"], "before": null, "after_unknown": true},
+		"removed": {"actions": ["delete"], "before": "a", "after": null},
+		"secret":  {"actions": ["update"], "before": "a", "after_unknown": true, "before_sensitive": true}
+	}}`)
+	applied := map[string]digest.Value{
+		"kept": digest.StringOf("a"), "changed": decode(t, `{"x": 1, "y": 2}`), "added": digest.StringOf("a"), "secret": digest.StringOf("a"),
+	}
+	made := terraform.MovesMade(terraform.Moves(plan), terraform.DetailsOf(plan, nil).Outputs, applied)
+	if diff := cmp.Diff([]string{"added", "changed", "removed", "secret"}, terraform.OutputsOf(made)); diff != "" {
+		t.Error(diff)
 	}
 }

@@ -277,7 +277,8 @@ func (r Reader) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.P
 	return earlier, err
 }
 
-// outdated reports whether the base branch changed the inputs of a plan, or an apply its state.
+// outdated reports whether the base branch changed the inputs of a plan, or an apply its state or an output that it
+// reads.
 func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, tip string) (bool, error) {
 	if len(plan.Shown.Sources) == 0 {
 		return false, nil
@@ -287,7 +288,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 			return moved, err
 		}
 	}
-	if applied, err := recording.AppliedSince(ctx, snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
+	if applied, err := recording.AppliedSince(snap, plan.Project, plan.Basis(), r.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
 	}
 	if q.Policy.Env.DeclaredAt == plan.Head { // it adds the declaration, which may miss newly merged roots

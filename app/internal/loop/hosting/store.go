@@ -1,17 +1,21 @@
 package hosting
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // KnownChanges returns what a plan is known to change, or nil.
@@ -52,6 +56,14 @@ type Plan struct {
 	NothingDue bool
 	// Upstream are the roots outside the plan that it depends on.
 	Upstream []string
+	// Reads are the outputs that its members read. Plans of earlier releases have none.
+	Reads []rootstate.OutputRead
+}
+
+// Basis returns what the plan took from the infrastructure, and when.
+func (p Plan) Basis() rootstate.PlanBasis {
+	started := cmp.Or(planning.OriginOf(p.Shown).Started, p.PlannedAt)
+	return rootstate.PlanBasis{Env: p.Env, Members: slices.Sorted(maps.Keys(p.Shown.Sources)), Reads: p.Reads, Started: started}
 }
 
 // QuestionOf returns the input for deciding whether a plan is approved.

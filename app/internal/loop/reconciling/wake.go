@@ -196,8 +196,12 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 	for _, at := range places {
 		deployed, deployedErr := repository.ReadDeployed(snap, project.LedgerPrefix(at.Project), at.Env.Name)
 		held, err := gather.HoldsKey(snap, at.Project, at.Env.Name)
-		if err := errors.Join(deployedErr, err); err != nil {
+		changes, changesErr := repository.ReadLastChanges(snap, project.LedgerPrefix(at.Project), at.Env.Name)
+		if err := errors.Join(deployedErr, changesErr, err); err != nil {
 			return err
+		}
+		if len(changes.Members) > 0 { // a correction or a replacement leaves the commits as they are
+			state.WriteString(" " + hosting.PostHash(string(changes.JSON())))
 		}
 		commits := deployed.Commits()
 		if commits.Commit != "" {

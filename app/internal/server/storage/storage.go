@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -46,10 +47,11 @@ func New(db *store.DB, now func() time.Time) *Facts {
 
 // planExtras is the JSON in the column sources of a plan.
 type planExtras struct {
-	Shown        guards.Shown `json:"shown"`
-	TrustChanged bool         `json:"trustChanged,omitempty"`
-	NothingDue   bool         `json:"nothingDue,omitempty"`
-	Upstream     []string     `json:"upstream,omitempty"`
+	Shown        guards.Shown           `json:"shown"`
+	TrustChanged bool                   `json:"trustChanged,omitempty"`
+	NothingDue   bool                   `json:"nothingDue,omitempty"`
+	Upstream     []string               `json:"upstream,omitempty"`
+	Reads        []rootstate.OutputRead `json:"reads,omitempty"`
 }
 
 // SavePlans stores the plans of one head, and calls done in the same transaction.
@@ -84,6 +86,7 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p p
 		x.Shown = p.Set.Shown()
 		x.NothingDue = p.Set.NothingDue()
 		x.Upstream = p.Set.Upstream
+		x.Reads = p.Set.Reads
 	}
 	plan.Sources, err = json.Marshal(x)
 	if err != nil {
@@ -200,6 +203,7 @@ func decodePlan(row store.Plan) (k hosting.Plan, err error) {
 	k.TrustChanged = x.TrustChanged
 	k.NothingDue = x.NothingDue
 	k.Upstream = x.Upstream
+	k.Reads = x.Reads
 	return k, nil
 }
 

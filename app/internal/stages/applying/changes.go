@@ -3,6 +3,7 @@ package applying
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/comments/redact"
@@ -26,11 +27,12 @@ const (
 	ended
 )
 
-// changesFiles returns the ledger files that list the resources which the run is about to change or has changed.
-func changesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+// changesFiles returns the ledger files that list what the run is about to change or has changed.
+func changesFiles(a *Apply, snap *ledger.Snapshot, at progress, now time.Time) ([]ledger.File, error) {
 	_, confirmed, confirmErr := confirmUnknown(a, snap)
 	own, err := ownChangesFiles(a, snap, at)
-	return append(confirmed, own...), errors.Join(confirmErr, err)
+	last, lastErr := lastChangesFiles(a, snap, now)
+	return slices.Concat(confirmed, own, last), errors.Join(confirmErr, lastErr, err)
 }
 
 func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {

@@ -18,9 +18,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -214,6 +217,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			if len(end.created) > 0 && t.Set.Members[name].Planned.Stored != nil {
 				t.Set.Members[name].Planned.Stored.Created = end.created
 			}
+			t.noteMoves(end.outputs)
 			if g := t.group(); g != nil {
 				g.SetOutcomes(map[string]report.OutcomeStatus{name: end.status})
 			}
@@ -246,6 +250,15 @@ func (ex *Executor) update(ctx context.Context, change func() error) error {
 		return err
 	}
 	return ex.Save(context.WithoutCancel(ctx))
+}
+
+// noteMoves narrows the outputs that the step's plan may change to those that did. applied is nil if that is not known.
+func (t *Task) noteMoves(applied map[string]engine.Output) {
+	if applied == nil || t.Set == nil || t.IsGate() {
+		return
+	}
+	plan := &t.Set.Members[t.Member()].Planned
+	plan.Moves = terraform.MovesMade(plan.Moves, plan.Details.Outputs, upstream.PlainValues(applied))
 }
 
 func (t *Task) group() *planning.GroupPlan {

@@ -167,6 +167,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	set.StateChanges = notices
 	set.Warnings = slices.Concat(notices, p.destroyWarnings(members), warnings)
 	set.Upstream = p.upstreamMembers(selection.Order())
+	set.Reads = p.outputReads(members)
 	set.adopted, err = p.adopted(ctx, members)
 	if err != nil {
 		return nil, err

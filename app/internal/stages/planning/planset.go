@@ -20,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -40,6 +41,8 @@ type PlanSet struct {
 	DependsOn map[string][]string `json:"dependsOn"`
 	// Upstream are the members outside the selection that it depends on.
 	Upstream []string `json:"-"`
+	// Reads are the outputs that its members read from other components.
+	Reads []rootstate.OutputRead `json:"-"`
 	// Positions say, by member, which steps may run at the same time.
 	Positions map[string]project.Position `json:"positions,omitempty"`
 	// Groups and Fallbacks list the groups, and why other components are in none.

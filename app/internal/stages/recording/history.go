@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/repository"
@@ -184,4 +185,9 @@ func (t *tracer) others(ctx context.Context, member string) (all []otherChange, 
 		}
 	}
 	return slices.DeleteFunc(all, func(o otherChange) bool { return o.Approved == nil && cancelled(o) }), err
+}
+
+func endOf(a *record.Apply) time.Time {
+	t, _ := time.Parse(time.RFC3339Nano, a.Timestamp) // checked when it was parsed
+	return t
 }

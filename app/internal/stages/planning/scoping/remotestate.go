@@ -32,6 +32,7 @@ func (s *Scope) linkRemoteStates() {
 	claims := sync.OnceValue(s.Project.Claims)
 	roots := sync.OnceValue(func() stateIndex { return s.indexStates(slices.Sorted(maps.Keys(claims()))) })
 	s.StateMatches = map[string][]StateMatch{}
+	s.StateReads = map[string][]project.Read{}
 	for _, c := range s.Project.Components {
 		for _, read := range c.Reads() {
 			if s.Components[read.Component] != nil && !s.inSameEnv(c.Name, read.Component) {
@@ -120,6 +121,10 @@ func (s *Scope) link(r stateReader, upstream, root string, outputs []string) {
 	reads := make([]project.Read, len(outputs))
 	for i, output := range outputs {
 		reads[i] = project.Read{Source: project.FromOutput, Component: upstream, Output: output, Step: r.step, State: r.Address}
+	}
+	s.StateReads[r.root] = append(s.StateReads[r.root], reads...)
+	if _, all := r.Outputs(); all {
+		s.StateReads[r.root] = append(s.StateReads[r.root], project.Read{Source: project.FromOutput, Component: upstream, Output: project.AllOutputs})
 	}
 	switch {
 	case !s.inSameEnv(r.component, upstream):

@@ -69,6 +69,9 @@ type Scope struct {
 	Claims map[string]string
 	// Unordered lists the upstreams whose changes select a component, but which cannot be applied before it.
 	Unordered map[string][]string
+	// StateReads has, by root, what its terraform_remote_state blocks read. Unlike its component's reads, they include
+	// Unordered upstreams, and outputs that the upstream may declare later.
+	StateReads map[string][]project.Read
 	// StateMatches has, by root, its terraform_remote_state blocks that are known to read the state of one root.
 	StateMatches map[string][]StateMatch
 	// UnitLinks has, by root, the dependencies of a Terragrunt unit. UnitErrs says why a unit cannot be planned.
