@@ -214,11 +214,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if err != nil {
 		return err
 	}
-	verb := "approved"
-	if finding != "" {
-		verb = "waived " + finding + " of"
-	}
-	h.out().sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
+	h.out().sayRecorded(done, finding)
 	if o.Sign.Set {
 		h.out().sayf("signed with %s", guards.VerifySignature(done.Line, in.Project))
 	}
@@ -227,7 +223,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		h.out().sayf("%s", strings.TrimSpace(nothing))
 	}
 	switch {
-	case done.WithDocument || !documented(act.Op, act.Gate):
+	case done.WithDocument || done.Unseen || !documented(act.Op, act.Gate):
 	case done.Withheld:
 		h.out().warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
 	case done.Line.Head != "":
@@ -244,6 +240,21 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	h.pushed(done.Written, c)
 	return nil
+}
+
+// sayRecorded prints what was written: an approval, or the waiver of a finding.
+func (term printer) sayRecorded(done approving.HandApproved, finding string) {
+	line := done.Line
+	what := fmt.Sprintf("%s at %s %s in %s by %s", line.PlanDigest, line.Op, line.Gate, line.Environment, line.ResolvedBy)
+	switch {
+	case done.Unseen:
+		term.sayf("recorded in advance: %s", what)
+		term.warnf("no plan with this digest has waited at that gate; this counts only if the next run has exactly this digest")
+	case finding != "":
+		term.sayf("waived %s of %s", finding, what)
+	default:
+		term.sayf("approved %s", what)
+	}
 }
 
 // sayCount prints how many approvals the gate now has, or that a server will not count this one.

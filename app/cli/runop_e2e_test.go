@@ -80,10 +80,20 @@ func TestTheReleaseExample(t *testing.T) {
 		other.expect(Done, call(&other, Approve, "release approve-release --approver github:alice --plan "+r.Gate.Digest.String()))
 	}
 
+	madeUp := "release approve-release --env prod --approver github:alice --plan jcs1-sha256:" + strings.Repeat("1", 64)
+	other.expect(Done, call(&other, Approve, madeUp))
+	if !strings.HasPrefix(other.stdout, "recorded in advance") || strings.Contains(other.stdout, "approved") {
+		t.Errorf("for a digest that no plan has:\n%s", other.stdout)
+	}
+
 	first := w.release(Refused, "", "chant approve release approve-release --env prod --plan", "planned: 3 to create, 1 to update")
 	doc, err := changeset.Parse(first.ChangeSets["change-set"])
 	if err != nil || !doc.Verify() || doc.Digest != first.Gate.Digest || len(doc.Members) != 3 {
 		t.Fatalf("the gate does not bind the change set: %v\n%s", err, w.stdout)
+	}
+	other.expect(Failed, call(&other, Approve, madeUp))
+	if want := "another plan waits at release approve-release: " + first.Gate.Digest.String(); !strings.Contains(other.stderr, want) {
+		t.Errorf("no %q in:\n%s", want, other.stderr)
 	}
 	approve(first)
 

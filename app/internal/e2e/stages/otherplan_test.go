@@ -4,9 +4,11 @@ package stages_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -45,4 +47,49 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 	}
 	e.contains(approve("pr-1", "release-wave-3", wrong), "no apply waits")
 	e.contains(approve("pr-2", "release-wave-2", wrong), "no plan waits")
+}
+
+// After drift in one of two approved roots, that root waits at a gate of its own, and the old digest waits nowhere.
+func TestApprovingAfterDriftInOneOfTwoRoots(t *testing.T) {
+	t.Parallel()
+	madeUp, _ := digest.Of("made up", digest.NullValue())
+	drifted := func(e *estate) (old digest.Digest, a *applying.Apply) {
+		e.edit(1, rootB, "= 1", "= 2")
+		e.mergeUnapproved(1, rootC, "= 1", "= 2")
+		a = e.ends(3, "11111")
+		e.check(e.approveRoot("alice", "", a))
+		_, err := e.tryApprove("pr-1", madeUp, approving.HandApproval{})
+		e.contains(fmt.Sprint(err), "no apply waits")
+		e.planner.state["b"] = "9"
+		return a.Report.Digest, e.ends(3, "11192")
+	}
+	approves := func(op func(*applying.Apply) string, plan func(*applying.Apply) (digest.Digest, approving.HandApproval)) func(*estate) {
+		return func(e *estate) {
+			old, a := drifted(e)
+			waits := a.Report.Rounds[0].Line()
+			_, err := e.tryApprove(op(a), madeUp, approving.HandApproval{})
+			e.contains(fmt.Sprint(err), fmt.Sprintf("another plan waits at %s %s: %s", waits.Op, waits.Gate, waits.Digest))
+			if strings.Contains(err.Error(), old.String()) {
+				e.t.Errorf("the refusal names the approved plan: %v", err)
+			}
+			d, in := plan(a)
+			_, err = e.tryApprove(op(a), d, in)
+			e.check(err)
+			e.ends(0, "11122")
+		}
+	}
+	pull := func(*applying.Apply) string { return "pr-1" }
+	green := func(a *applying.Apply) string { return a.Op }
+	waiting := func(a *applying.Apply) (digest.Digest, approving.HandApproval) {
+		return a.Report.Rounds[0].Line().Digest, approving.HandApproval{}
+	}
+	whole := func(a *applying.Apply) (digest.Digest, approving.HandApproval) {
+		return a.Report.Digest, approving.HandApproval{Document: a.Set.Document, Shown: a.Set.Shown()}
+	}
+	runByRoot(t, "", map[string]func(*estate){
+		"the waiting digest, by the pull request's name": approves(pull, waiting),
+		"the waiting digest, by the commit's name":       inSoak(approves(green, waiting)),
+		"the digest of the apply's report":               inSoak(approves(pull, whole)),
+		"the report, by the commit's name":               inSoak(approves(green, whole)),
+	})
 }

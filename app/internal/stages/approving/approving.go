@@ -59,6 +59,8 @@ type HandApproved struct {
 	WithDocument bool
 	// Withheld reports that the plan is known but not stored, because it seems to show a secret.
 	Withheld bool
+	// Unseen reports that no plan with the digest is known, so the approval is for a run that is still to come.
+	Unseen bool
 	// Next asks to approve a newer commit, if one waits at a gate. It is otherwise empty.
 	Next string
 	// Holes are the plan's members that read an output without a value. Members is the number of all members.
@@ -95,6 +97,10 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if seen < 0 {
 			seen = len(lines)
 		}
+		in.Approval.Gate, err = in.gateOfPlan(snap, lines)
+		if err != nil {
+			return nil, err
+		}
 		approval, err := in.complete(lines)
 		if err != nil {
 			return nil, err
@@ -109,6 +115,10 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 			return nil, err
 		}
 		plan, err := in.plan(snap, approval)
+		if err != nil {
+			return nil, err
+		}
+		out.Unseen, err = in.checkUnseen(snap, plan, lines, st.Now())
 		if err != nil {
 			return nil, err
 		}

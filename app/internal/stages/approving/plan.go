@@ -111,10 +111,15 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 	case waits != nil && digest.Same(waits.PlanDigest, a.Digest),
 		d.Satisfied && p.waited: // no new pending record is written for an approved digest
 		return a, nil
-	case waits == nil || waits.PlanDigest.IsZero():
+	}
+	other, found, err := in.waitingAt(snap, a.Act, time.Time{})
+	switch {
+	case err != nil:
+		return a, err
+	case !found:
 		return a, repository.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
 	}
-	return a, in.withCurrentLine(snap, a, repository.Refusef("another plan waits at %s %s: %s", a.Op, a.Gate, waits.PlanDigest))
+	return a, in.anotherWaits(snap, "", other)
 }
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
@@ -214,7 +219,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	if err != nil {
 		return a, err
 	}
-	waiting = slices.DeleteFunc(waiting, func(w guards.WaitingPlan) bool { return w.Gate != a.Gate || cmp.Or(a.Env, w.Env) != w.Env })
+	waiting = slices.DeleteFunc(waiting, func(w guards.WaitingPlan) bool { return !standsFor(a.Gate, w.Gate) || cmp.Or(a.Env, w.Env) != w.Env })
 	env := cmp.Or(a.Env, in.onlyEnv())
 	if len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w guards.WaitingPlan) bool { return w.Env != waiting[0].Env }) {
 		env = cmp.Or(env, waiting[0].Env)
@@ -241,15 +246,35 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	}
 	switch {
 	case len(ops) == 0:
-		if err := in.refuseOtherPlan(snap, env, since); err != nil {
-			return a, err
-		}
-		return a, repository.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Project))
+		return in.forWaitingPart(snap, env, number, since)
 	case len(ops) > 1 && len(sources) > 1:
 		return a, repository.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
 	}
 	a.Op = ops[0]
 	a.Env = env
+	a.Head = ""
+	a.Base = ""
+	return a, nil
+}
+
+// forWaitingPart is afterMerge for a digest that has not waited. It returns an approval of the plan that waits if that is
+// a part of the approver's report, and otherwise a refusal. An apply reports all roots, although only some may wait.
+func (in HandApproval) forWaitingPart(snap *ledger.Snapshot, env string, number int, since []git.Commit) (gate.Approval, error) {
+	a := in.Approval
+	line, found, err := in.waitingAfterMerge(snap, env, since)
+	if err != nil {
+		return a, err
+	}
+	if !found {
+		return a, repository.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Project))
+	}
+	if !in.approvesReport() || !in.isPartOf(snap, line, in.Shown.Side(in.Document)) {
+		return a, in.anotherWaits(snap, a.Op+" is merged, and ", line)
+	}
+	a.Op = line.Op
+	a.Env = env
+	a.Digest = line.Digest
+	a.Sources = line.Sources
 	a.Head = ""
 	a.Base = ""
 	return a, nil
