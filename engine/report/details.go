@@ -36,7 +36,7 @@ func (d Details) Changes() bool { return len(d.Outputs)+len(d.Moved) > 0 }
 
 // Empty reports whether there is nothing to show.
 func (d Details) Empty() bool {
-	return !d.Changes() && !d.Unchecked && len(d.Actions)+len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings)+len(d.Findings)+len(d.Causes)+len(d.Resources) == 0
+	return !d.Changes() && !d.Unchecked && d.Varying == nil && len(d.Actions)+len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings)+len(d.Findings)+len(d.Causes)+len(d.Resources) == 0
 }
 
 // Problems returns the failed checks and warnings as plain text.
@@ -49,6 +49,9 @@ func (d Details) Problems() []string {
 		if f.Level != terraform.Passed {
 			out = append(out, strings.TrimSpace(fmt.Sprintf("policy %s, %s: %s\n%s", f.Policy, f.Level, f.Message, f.Output)))
 		}
+	}
+	if v := d.Varying; v != nil {
+		out = append(out, fmt.Sprintf("no approval covers values that differ in every plan: %s. Make them constant, or accept any value there: add to %s: %s", strings.Join(v.Patterns, ", "), v.Where, v.Block))
 	}
 	return append(out, d.Warnings...)
 }

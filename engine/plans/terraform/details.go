@@ -15,9 +15,11 @@ type Details struct {
 	FailedChecks []FailedCheck  `json:"failedChecks,omitempty"`
 	Partial      []PartialValue `json:"partial,omitempty"`
 	// Volatile is the root's volatile setting. Unmatched are those of its patterns that match nothing.
-	Volatile  []string  `json:"volatile,omitempty"`
-	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
-	Findings  []Finding `json:"findings,omitempty"`
+	Volatile  []string `json:"volatile,omitempty"`
+	Unmatched []string `json:"unmatchedVolatile,omitempty"`
+	// Varying is nil unless some other values differ in every plan.
+	Varying  *Varying  `json:"varying,omitempty"`
+	Findings []Finding `json:"findings,omitempty"`
 	// Unchecked says that the environment has policies, and that none of them checked the plan.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// WaitReason says why a root cannot be planned with the new outputs that it reads.

@@ -82,6 +82,7 @@ func (rn *runner) discard(cause error) error {
 // result returns the apply with an up-to-date report, or nil if there is none to show.
 func (rn *runner) result() *Apply {
 	if rn.apply != nil {
+		rn.markVarying()
 		writeReport(rn.apply)
 	}
 	return rn.apply

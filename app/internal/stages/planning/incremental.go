@@ -64,6 +64,7 @@ func (inc *Incremental) plan(ctx context.Context, p *planner, m *member) error {
 // accept prints a plan's warnings, and refuses it if another member has the same state. Rollbacks and destroys are
 // exempt, because they use an existing state on purpose.
 func (inc *Incremental) accept(m *member) error {
+	inc.session.AddVarying(m.name, m.planned)
 	for _, w := range m.planned.details().Problems() {
 		inc.session.Progress("warning: " + m.name + ": " + w)
 	}

@@ -281,6 +281,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(guards.LooksSecret, redact.Replace)
 		}
 		p.noteUncomparable(&m.planned.Planned)
+		p.AddVarying(m.name, m.planned)
 		earliest := set.started.IsZero() || m.started.Before(set.started)
 		if m.elsewhere && earliest {
 			set.started = m.started

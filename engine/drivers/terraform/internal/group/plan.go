@@ -307,6 +307,7 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 		r := review.Reader{
 			Target: m.Target, Options: plans.Options{Planner: m.w.TF.Planner, Scope: m.Target.Root.Workspace},
 			Digest: p.Digest, Downloads: m.downloads, Schemas: made.Schemas, Secrets: known[i], Binder: grp.root.Binder(ctx, m.Target, f),
+			Timestamp: tfjson.TextAt(plan, "timestamp"), Modules: m.w.TF.Modules().ByKey,
 		}
 		if grp.readsSecret[m.Target.Member] {
 			f.SecretVariables = f.SecretVariables || slices.ContainsFunc(m.Reads, func(read engine.GroupRead) bool { return grp.readsSecret[read.Member] })

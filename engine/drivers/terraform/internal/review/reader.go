@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
@@ -29,6 +30,9 @@ type Reader struct {
 	// Exposures is nil unless the root reads a sensitive output, which Terraform does not mark there.
 	Exposures func() plans.Exposures
 	Binder    Binder
+	// Timestamp is the time of the plan, as its JSON has it. Modules reads the root's configuration.
+	Timestamp string
+	Modules   func() rootconfig.Modules
 }
 
 // Describe completes p from the plan's JSON.
@@ -79,6 +83,7 @@ func (r Reader) read(plan digest.Value, p *engine.Planned) (err error) {
 	}
 	if !p.NoChanges {
 		p.Warnings = unpinnedWarnings(p.Evidence)
+		r.judgePlanTime(shown, p)
 	}
 	p.Code, err = plans.Code(plan)
 	return err

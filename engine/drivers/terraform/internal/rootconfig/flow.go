@@ -108,7 +108,9 @@ type flow struct {
 
 	// wanted is given a data source and the attributes read of it; none means the whole object.
 	wanted func(kind, name string, path []string) bool
-	known  map[question]string
+	// function is the name of a function whose result is wanted too, or "".
+	function string
+	known    map[question]string
 	// certain leaves out references that a condition may discard, such as a default that is overridden.
 	certain bool
 	depth   int // of lookups
@@ -140,6 +142,9 @@ func (f flow) origin(in scope, e hcl.Expression, path []string) string {
 				return f.origin(in, item.ValueExpr, path[1:])
 			}
 		}
+	}
+	if f.function != "" && calls(e, f.function) {
+		return f.function
 	}
 	for _, ref := range e.Variables() {
 		if f.certain && isOptional(e, ref) {

@@ -166,6 +166,7 @@ func (w *Workdir) PlanReader(ctx context.Context, t engine.Target, made planner.
 	r := review.Reader{
 		Target: t, Options: plans.Options{Planner: w.TF.Planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
 		Schemas: made.Schemas, Secrets: made.Secrets, Binder: w.Binder(ctx, t, f),
+		Timestamp: tfjson.TextAt(made.JSON, "timestamp"), Modules: w.TF.Modules().ByKey,
 	}
 	state := sync.OnceValue(func() digest.Value { return tfjson.StateBefore(made.File) })
 	readsSecret := false
