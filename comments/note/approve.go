@@ -194,6 +194,8 @@ func (in Input) afterApproval(o Offer) string {
 	switch {
 	case in.Then == "":
 		return ""
+	case len(varyingIn(o.plan)) > 0:
+		return " An approval does not help while a value differs in every plan."
 	case len(held) > 0:
 		return " An approval does not end the other wait of " + nameList(held, 5) + "."
 	}

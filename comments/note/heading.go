@@ -81,6 +81,8 @@ func nextStep(in Input) string {
 		next = "Resolve the changes that " + nameList(handles(in.Objectors), 5) + " requested."
 	case in.undecided() != "":
 		next = in.undecidedStep()
+	case len(in.varying()) > 0:
+		next = in.varyingStep()
 	case asks && in.hasButtons():
 		next = in.reviewStep()
 	case asks && in.ByReview:
@@ -339,7 +341,7 @@ func pastStage(r report.Report) string {
 // notices returns the sentences above the plan that change how to read it, such as "This plan is outdated".
 func notices(in Input) []string {
 	r := in.Report
-	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice(), uncoveredNotice(r))
+	out := slices.Concat(in.inheritedLosses(), in.varyingNotices(), stateNotices(r), in.releaseNotice(), uncoveredNotice(r))
 	// Leave out a message that only says that an approval is missing or a setting is not enforced, because the rest of the
 	// note says that too.
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {
