@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-func (w *world) outputOfA(name string) string {
+func outputOfA(w *world, name string) string {
 	w.t.Helper()
 	var state struct {
 		Outputs map[string]struct{ Value string }
@@ -24,22 +24,22 @@ func TestAnOpenPlanFollowsAReplacement(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "server", []string{`"prod", "applyBy": "root"`}, withTerraform)
 	w.react = server(w)
-	w.deliver("first", network("10.1.0.0/16"))
+	deliver(w, "first", network("10.1.0.0/16"))
 	component := strings.NewReplacer(`"dependsOn": []`, `"dependsOn": ["a"]`, `"root": "b"`, `"root": "b", "vars": {"id": {"stackOutput": {"stack": "a", "name": "id"}}}`)
 	p := w.open(w.forge.User("bob"), "reader", map[string]string{
 		"b.component.json": component.Replace(forgetest.Must(w.repo.ReadFile("main", "b.component.json"))),
 		"roots/b/main.tf":  localBackend + "variable \"id\" {}\nresource \"terraform_data\" \"reader\" { input = var.id }\n",
 	})
-	old := w.outputOfA("id")
+	old := outputOfA(w, "id")
 	w.noted(p, "prod", old)
 
 	w.say(p, remark{"bob", "chant replace prod a terraform_data.net", counted("Queued")})
 	w.say(p, remark{"alice", w.repaired(p, 1, "1 to replace"), counted("")})
 	w.repaired(p, 1, "is done.")
-	if w.outputOfA("id") == old {
+	if outputOfA(w, "id") == old {
 		t.Fatal("the replacement kept the ID")
 	}
-	w.noted(p, "prod", w.outputOfA("id"))
+	w.noted(p, "prod", outputOfA(w, "id"))
 }
 
 func TestAnOpenPlanFollowsAnotherEnvironment(t *testing.T) {
@@ -51,9 +51,9 @@ func TestAnOpenPlanFollowsAnotherEnvironment(t *testing.T) {
 	}
 	w := newWorld(t, "server", []string{`"prod", "gate": "prod"`, `"apps", "gate": "apps"`}, withTerraform, apart)
 	w.react = server(w)
-	w.deliver("first", network("10.1.0.0/16"))
-	p := w.proposeReader("reader", "net.cidr")
+	deliver(w, "first", network("10.1.0.0/16"))
+	p := proposeReader(w, "reader", "net.cidr")
 	w.noted(p, "apps", "10.1.0.0/16")
-	w.deliver("second", network("10.2.0.0/16"))
+	deliver(w, "second", network("10.2.0.0/16"))
 	w.noted(p, "apps", "10.2.0.0/16")
 }

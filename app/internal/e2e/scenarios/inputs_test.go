@@ -35,7 +35,7 @@ output "id" { value = terraform_data.net.id }
 }
 
 // deliver approves and merges a change, and waits until it has applied.
-func (w *world) deliver(branch string, files map[string]string) {
+func deliver(w *world, branch string, files map[string]string) {
 	w.t.Helper()
 	p := w.open(w.forge.User("bob"), branch, files)
 	w.say(p, remark{"alice", w.line(p, "prod", "pr-"), counted("")})
@@ -44,7 +44,7 @@ func (w *world) deliver(branch string, files map[string]string) {
 }
 
 // proposeReader opens a pull request in which root b begins to use an expression of a's outputs, which it calls net.
-func (w *world) proposeReader(branch, expression string) *forgetest.Pull {
+func proposeReader(w *world, branch, expression string) *forgetest.Pull {
 	return w.open(w.forge.User("bob"), branch, map[string]string{"roots/b/main.tf": localBackend + fmt.Sprintf(`
 data "terraform_remote_state" "a" {
   backend = "local"
@@ -57,7 +57,7 @@ resource "terraform_data" "reader" { input = %s }
 var planLink = regexp.MustCompile(`/plans/\d+`)
 
 // planID identifies the stored plan that a note shows.
-func (w *world) planID(p *forgetest.Pull, env string) string {
+func planID(w *world, p *forgetest.Pull, env string) string {
 	w.t.Helper()
 	return planLink.FindString(w.noted(p, env, "/plans/"))
 }
@@ -66,25 +66,25 @@ func TestAnOpenPlanFollowsTheOutputsThatItReads(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "server", []string{`"prod", "blockMerge": true`}, withTerraform)
 	w.react = server(w)
-	w.deliver("first", network("10.1.0.0/16"))
-	reader := w.proposeReader("reader", "net.cidr")
-	unchanged := w.proposeReader("unchanged", `endswith(net.cidr, "/16")`)
-	other := w.proposeReader("other", "net.name")
+	deliver(w, "first", network("10.1.0.0/16"))
+	reader := proposeReader(w, "reader", "net.cidr")
+	unchanged := proposeReader(w, "unchanged", `endswith(net.cidr, "/16")`)
+	other := proposeReader(w, "other", "net.name")
 	for _, p := range []*forgetest.Pull{reader, unchanged} {
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-"), counted("")})
 		w.status(p, "chant/plan", "success", "")
 	}
 	w.noted(reader, "prod", "10.1.0.0/16")
-	unchangedPlan, otherPlan := w.planID(unchanged, "prod"), w.planID(other, "prod")
+	unchangedPlan, otherPlan := planID(w, unchanged, "prod"), planID(w, other, "prod")
 
-	w.deliver("second", network("10.2.0.0/16"))
+	deliver(w, "second", network("10.2.0.0/16"))
 	w.noted(reader, "prod", "10.2.0.0/16")
 	w.status(reader, "chant/plan", "pending", "")
 	w.status(unchanged, "chant/plan", "success", "")
-	if w.planID(unchanged, "prod") == unchangedPlan {
+	if planID(w, unchanged, "prod") == unchangedPlan {
 		t.Error("a reader of the changed output was not planned again")
 	}
-	if w.planID(other, "prod") != otherPlan {
+	if planID(w, other, "prod") != otherPlan {
 		t.Error("a reader of an output that kept its value was planned again")
 	}
 }

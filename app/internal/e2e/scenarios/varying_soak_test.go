@@ -32,7 +32,7 @@ func TestAValueThatKeepsChangingIsNamedAfterOneUselessApproval(t *testing.T) {
 	w.say(p, remark{"alice", line, counted("")})
 	body := w.noted(p, "prod", "**Next:** Merge a pull request that adds the `volatile` setting")
 	w.lacks(body, "Once approved")
-	w.deliver("volatile", w.withAdvice(body))
+	deliver(w, "volatile", withAdvice(w, body))
 	w.status(p, "chant/apply", "success", "applied")
 }
 

@@ -16,7 +16,7 @@ import (
 var volatileAdvice = regexp.MustCompile("adding to `(\\S+)`: `(\\S+)`")
 
 // withAdvice returns the configuration with the block that a note says to add.
-func (w *world) withAdvice(body string) map[string]string {
+func withAdvice(w *world, body string) map[string]string {
 	w.t.Helper()
 	const name = "chant.config.json"
 	file := filepath.Join(w.t.TempDir(), name)
@@ -44,6 +44,6 @@ func TestAValueThatDiffersInEveryPlanIsNamedWithItsFix(t *testing.T) {
 	body := w.noted(p, "prod", "**Next:** Merge a pull request that adds the `volatile` setting")
 	w.lacks(body, "Once approved")
 
-	w.deliver("volatile", w.withAdvice(body))
+	deliver(w, "volatile", withAdvice(w, body))
 	w.status(p, "chant/apply", "success", "applied")
 }
