@@ -347,7 +347,9 @@ func notices(in Input) []string {
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {
 		out = append(out, shortenText(r.Message, 1500))
 	}
-	if in.BaseMoved != "" {
+	if in.BaseMoved != "" && in.BaseMoved == in.BaseTip {
+		out = append(out, "This plan is outdated: an apply or a rule changed what it is based on. The next plan will show whether an approval still counts.")
+	} else if in.BaseMoved != "" {
 		out = append(out, fmt.Sprintf("This plan is outdated: %s, now at %s, changed its inputs or state. The next plan will show whether an approval still counts.",
 			Inline(in.BaseBranch), sha(in.BaseMoved)))
 	}
