@@ -72,6 +72,11 @@ func nextStep(in Input) string {
 		next = planAgain(in)
 	case asks && len(in.unknownAuthors()) > 0:
 		next = "Identify the unknown author as shown below."
+	case asks && len(in.deniedForGood()) > 0:
+		next = "Change the plan, because nobody can waive its denial."
+		if r.Stage == report.Apply {
+			next = "Merge a fix or a revert, because nobody can waive the denial."
+		}
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
 		if in.asksAgain() {
@@ -151,7 +156,7 @@ func verdict(in Input) string {
 		}
 		return "nothing to apply"
 	case report.Applied:
-		return "applied" + under(r)
+		return "applied" + under(in)
 	case report.Failed:
 		return fmt.Sprintf("%d of %s failed", count(r, report.MemberFailed)+count(r, report.MemberPlanFailed), plural(len(r.Members), unit(r.ChangeSet)))
 	case report.Waiting:
@@ -259,8 +264,13 @@ func by(in Input) string {
 }
 
 // under returns the end of a heading that says whose approvals let an apply run, such as ", approved by alice".
-func under(r report.Report) string {
-	switch who := approvers(r); {
+func under(in Input) string {
+	r := in.Report
+	who := approvers(r)
+	if in.Story.Merged {
+		who = in.ownApprovers()
+	}
+	switch {
 	case len(who) > 0:
 		return ", approved by " + nameList(people(who), 3)
 	case r.Green != nil:

@@ -84,8 +84,16 @@ func (in Input) askedPlan(o Offer) string {
 	if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == o.line.Gate && r.Roots && r.Reason == "" }) {
 		plan = withNeeds(plan, in.Ask.Missing)
 	}
-	inherited, _ := inheritedBlock(in.inheritedIn(o.plan), askedRoom, in.RunURL)
-	return o.withOrigins(namesOf(plan)).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
+	others := in.inheritedIn(o.plan)
+	names := o.withOrigins(namesOf(plan)).render(namesRoom, in.RunURL)
+	if in.combined && slices.Contains(in.waitingGates(), o.line.Gate) { // the note has listed them below its table
+		names = ""
+		for i := range others {
+			others[i].named = true
+		}
+	}
+	inherited, _ := inheritedBlock(others, askedRoom, in.RunURL)
+	return names + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
 }
 
 // rounds says, for each round that is decided, which members were held back and why.

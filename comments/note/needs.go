@@ -44,6 +44,16 @@ func (in Input) deniedOr(others []string) (members []string) {
 	return slices.Compact(members)
 }
 
+// deniedForGood returns the pull request's own members that have a denial which nobody can waive.
+func (in Input) deniedForGood() (members []string) {
+	for _, n := range in.Story.ownNeeds(in.unmet()) {
+		if n.Final() {
+			members = append(members, n.Member)
+		}
+	}
+	return members
+}
+
 // hasQuorum reports whether the plan has enough approvals, and lacks only owners or waivers.
 func (in Input) hasQuorum() bool { return lacksOnlyNeeds(in.Report.Approval.Code) }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
@@ -31,6 +32,8 @@ type Story struct {
 	AlsoApproved map[string][]report.Merge
 	// Settled are the pull request's own changes that the report lacks, because they are no longer planned.
 	Settled []Settled
+	// Credits says who approved the changes that have run. For those roots it replaces what the report says.
+	Credits credit.Roots
 	// Merged is set after the merge, and Final once the note will not change again.
 	Merged, Final bool
 }
@@ -84,8 +87,11 @@ func (in Input) wholeReport() report.Report { return *cmp.Or(in.whole, &in.Repor
 
 // inheritedPlan is the part of a plan that some other merges added.
 type inheritedPlan struct {
-	from string
 	report.Report
+
+	from string
+	// named reports that the note lists what it destroys and runs elsewhere.
+	named bool
 }
 
 // inheritedIn splits the inherited changes of a plan by where they are from.
@@ -112,7 +118,7 @@ func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 	}
 	for _, label := range labels {
 		if plan := partsOf(r, func(p Part) bool { return from[p] == label }, in.Story.Own(r).Warnings); !isEmpty(plan) {
-			plans = append(plans, inheritedPlan{label, plan})
+			plans = append(plans, inheritedPlan{Report: plan, from: label})
 		}
 	}
 	return plans
@@ -219,7 +225,9 @@ func inheritedBlock(plans []inheritedPlan, room int, runURL string) (text string
 	for i, p := range plans {
 		share := (room - length(text)) / (len(plans) - i)
 		block := p.line() + "\n"
-		block += namesOf(p.Report).render(share-length(block), runURL)
+		if !p.named {
+			block += namesOf(p.Report).render(share-length(block), runURL)
+		}
 		open := diffOf(p.ChangeSet, p.Details, (share-length(block))/2)
 		block += open.text
 		text += block + detailLists(p.Report, min(detailsRoom, share-length(block)), runURL)

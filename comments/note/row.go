@@ -9,7 +9,6 @@ import (
 
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -181,33 +180,6 @@ func (in Input) onlyAwaitsEarlier() (first record.Stop, only bool) {
 	}
 	_, asks := waitingAt(in.Report)
 	return first, only && !asks
-}
-
-// everyApprover names everyone who approved the plan, one of its roots, or a round of its apply.
-func (in Input) everyApprover() (who []string) {
-	r := in.Report
-	if byMerge(r) {
-		return nil
-	}
-	all := slices.Concat(approvers(r), r.Approval.Partial)
-	for _, m := range r.Members {
-		c, _ := coverOf(r, m)
-		if c.Status != report.Uncovered {
-			all = append(all, in.here(in.ApprovedBy[m.Member])...)
-		}
-		if c.Status != report.Covered || c.By == nil {
-			continue
-		}
-		if i := slices.IndexFunc(r.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == c.By.PR }); i >= 0 {
-			all = append(all, r.Green.Merges[i].ApprovedBy...)
-		}
-	}
-	for _, name := range people(all) {
-		if name != gate.Nobody && !slices.Contains(who, name) {
-			who = append(who, name)
-		}
-	}
-	return who
 }
 
 // offeredPlans returns the note's own plan, and the other plans that its approve lines approve.

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -72,13 +73,17 @@ func WithObstacles(in Input, state, description string) (newState, newDescriptio
 		return Pending, cut(unmarked(words))
 	case !open && state != Pending:
 	case len(policies) > 0:
-		if description = "denied by policy " + strings.Join(policies, ", ") + " in " + strings.Join(in.deniedOr(nil), ", ") + "; change the plan, or waive it"; open {
+		description = "denied by policy " + strings.Join(policies, ", ") + " in " + strings.Join(in.deniedOr(nil), ", ") + "; change the plan"
+		if len(in.deniedForGood()) == 0 {
+			description += ", or waive it"
+		}
+		if open {
 			state = Failure
 		}
 	case len(owners) > 0:
 		description = WithHint(description, unmarked("needs owner "+nameList(people(owners), 2)))
 	}
-	if len(uncoveredWaits(in.Report)) > 0 && state == Pending {
+	if len(lists.Without(uncoveredWaits(in.Report), in.deniedForGood())) > 0 && state == Pending {
 		description = WithHint(description, "also needs an approval")
 	}
 	if len(in.Objectors) > 0 && open {

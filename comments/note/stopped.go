@@ -75,6 +75,9 @@ func Resolved(body, marker, verdict string, limit int) string {
 func (in Input) whoCanOpen(roots []string, author string) (who []string, what string) {
 	in.Ask.Missing, what = needsOf(in.Ask.Missing, roots), "waits for an approval"
 	policies, owners := in.lacking()
+	if len(in.deniedForGood()) > 0 {
+		return []string{author}, "is denied by policy " + nameList(policies, 3) + ", which nobody can waive"
+	}
 	if len(policies) > 0 {
 		what = "waits for a waiver of policy " + nameList(policies, 3)
 	}

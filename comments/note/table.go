@@ -173,6 +173,9 @@ func statusOf(r report.Report, m report.Member) string {
 func countCells(in Input, m report.Member) string {
 	if later, asked := in.Report.LaterOf(m); asked {
 		if plan, ok := in.askedAt(later.Gate, digest.Digest{}); ok {
+			if later.Status == report.WaveWaiting { // an approval is of the root's whole plan, whichever merges it is from
+				plan, _ = in.wholeAskedAt(later.Gate)
+			}
 			t := changes.Count(&changeset.Document{Entries: plan.ChangeSet.EntriesOf(m.Member)})
 			return fmt.Sprintf("%d | %d | %d | %d", t.Create, t.Update, t.Replace, t.Delete)
 		}
@@ -204,7 +207,9 @@ func remarks(in Input, m report.Member) string {
 	r := in.Report
 	_, asked := r.LaterOf(m)
 	parts := []string{decidedRemark(in, m)}
-	if stop := in.Held.Holds.Stopped[m.Member]; r.Stage == report.Apply && (waitsOutside(stop.Cause) || stop.Cause == record.NotApproved) {
+	stop := in.Held.Holds.Stopped[m.Member]
+	unapproved := stop.Cause == record.NotApproved && !slices.Contains(in.deniedForGood(), m.Member)
+	if r.Stage == report.Apply && (waitsOutside(stop.Cause) || unapproved) {
 		parts, m.BlockedBy = []string{in.stopWords(stop)}, "" // the details are shown above the table
 	}
 	switch m.Status {
@@ -239,10 +244,14 @@ func decidedRemark(in Input, m report.Member) string {
 	later, asked := r.LaterOf(m)
 	c, compared := coverOf(r, m)
 	switch {
+	case slices.Contains(in.deniedForGood(), m.Member):
+		return "denied by policy"
 	case later.Status == report.WaveWaiting && in.hasQuorumFor(m.Member):
 		return "waits for an owner or a waiver"
 	case later.Status == report.WaveWaiting:
 		return "waits for an approval"
+	case in.isCredited(m):
+		return in.creditedRemark(m.Member)
 	case len(later.ApprovedBy) > 0:
 		return nameList(people(later.ApprovedBy), 3)
 	case compared && (!asked || c.Status == report.Covered):

@@ -5,7 +5,9 @@ package changelog
 import (
 	"cmp"
 	"slices"
+	"time"
 
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -39,6 +41,7 @@ type Line struct {
 	Project                  string `json:"Member"` // its name in stored indexes
 	Commit, Timestamp, Cause string
 	Authors                  []string
+	MergedBy                 string `json:",omitempty"`
 	Rows                     []Row
 	// Partial reports that the run did not finish all of its roots.
 	Partial bool
@@ -50,6 +53,10 @@ type Row struct {
 
 	// Root is the root's name at the time of the run, and RootNow its name after later renames.
 	Root, RootNow string
+	// ApprovedOn are the ops at which its approvers approved, as far as the ledger says.
+	ApprovedOn []string `json:",omitempty"`
+	// AppliedAt is zero unless the change has applied, and the ledger says when.
+	AppliedAt time.Time `json:",omitzero"`
 }
 
 // Lines returns an environment's changelog, newest first. A change that several pull requests caused appears in the [Line]
@@ -70,13 +77,16 @@ func Lines(env Env) (lines []Line) {
 
 func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Line) {
 	partial := isPartial(run, applies)
-	add := func(from origin, row Row) {
+	add := func(from origin, root record.RootChanges, row Row) {
+		c := credit.OfChange(from.merge, root, row.ResourceChange)
+		row.credit(c, applies)
 		i := slices.IndexFunc(lines, func(l Line) bool { return l.Source == from.Source })
 		if i < 0 {
 			i = len(lines)
 			lines = append(lines, Line{Source: from.Source, Env: x.Name, Project: x.Project, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Partial: partial})
 		}
-		lines[i].Authors = lists.Union(lines[i].Authors, from.authors)
+		lines[i].Authors = lists.Union(lines[i].Authors, c.Authors)
+		lines[i].MergedBy = c.MergedBy
 		lines[i].Rows = append(lines[i].Rows, row)
 	}
 	for _, root := range run.Roots {
@@ -85,8 +95,7 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 		if len(root.Resources) == 0 {
 			row.Outcome = root.Outcome
 			for _, from := range x.originsOf(root, pullsOf(merges), merges) {
-				row.Approvers = approversOfRoot(from, applies)
-				add(from, row)
+				add(from, root, row)
 			}
 		}
 		for _, c := range root.Resources {
@@ -96,13 +105,7 @@ func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Lin
 				continue
 			}
 			for _, from := range x.originsOf(root, c.Pulls, merges) {
-				row.Approvers = c.Approvers
-				// If several pull requests caused the change, list only this one's approvers, because the approver of
-				// another may have written this one.
-				if own := lists.Among(c.Approvers, from.approvers); len(c.Pulls) > 1 && len(own) > 0 {
-					row.Approvers = own
-				}
-				add(from, row)
+				add(from, root, row)
 			}
 		}
 	}
@@ -119,15 +122,22 @@ func isPartial(run record.Changes, applies []record.Apply) bool {
 	return run.Cause == "" && !slices.ContainsFunc(applies, func(r record.Apply) bool { return len(r.Behind) == 0 })
 }
 
-// approversOfRoot returns the approvers of a root that changed no resource. A run records approvers only with resource
-// changes, so they are taken from the origin or the apply records.
-func approversOfRoot(from origin, applies []record.Apply) []string {
-	for _, r := range applies {
-		if len(from.approvers) == 0 && r.Via == record.ViaGate && len(r.Gates) <= 1 {
-			return r.ApprovedBy
+// credit sets who approved the row, where, and when it applied. Earlier releases recorded no approvers for a root that
+// changed no resource, so those may have to come from the run's apply records.
+func (row *Row) credit(c credit.Credit, applies []record.Apply) {
+	row.AppliedAt = c.At
+	names := c.Approvals.Names()
+	row.Approvers = lists.Union(lists.Among(row.Approvers, names), names) // in the order of the record
+	for _, a := range c.Approvals {
+		if a.Op != "" {
+			row.ApprovedOn = lists.Union(row.ApprovedOn, []string{a.Op})
 		}
 	}
-	return from.approvers
+	for _, r := range applies {
+		if row.Address == "" && len(row.Approvers) == 0 && r.Via == record.ViaGate && len(r.Gates) <= 1 {
+			row.Approvers = r.ApprovedBy
+		}
+	}
 }
 
 // Approvers returns everyone who approved one of the line's changes.

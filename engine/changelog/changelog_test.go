@@ -41,6 +41,10 @@ func TestLines(t *testing.T) {
 			[]record.Changes{run("5", "", root("net", applied, change("a", "", 2, 3), change("b", "", 2, 3)), root("db", applied, change("c", "", 2, 3)))}, complete,
 			[]string{"#3 [bob] [cat] applied net/a net/b db/c", "#2 [ann] [bob] applied net/a net/b db/c"},
 		},
+		"a later pull request's approval has covered it": {
+			[]record.Changes{run("5", "", record.RootChanges{Root: "net", Op: "pr-3", Outcome: applied, Resources: []record.ResourceChange{change("a", "", 2)}})}, complete,
+			[]string{"#2 [ann] [bob] applied net/a"},
+		},
 		"a direct push": {
 			[]record.Changes{run("5", "", root("net", applied, change("a", "")))}, complete,
 			[]string{"push 1 [eve] [bob cat] applied net/a"},

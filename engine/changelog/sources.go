@@ -3,6 +3,7 @@ package changelog
 import (
 	"slices"
 
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
@@ -17,7 +18,7 @@ type index struct {
 
 	names   lineage.Names
 	merges  map[string]record.Merge   // by commit
-	pulls   map[int]origin            // by pull request number
+	pulls   map[int]record.Merge      // by pull request number
 	applies map[string][]record.Apply // by commit
 	runs    map[string][]int          // by commit
 	// reached has the commits at which the runs so far have applied each root.
@@ -26,15 +27,11 @@ type index struct {
 
 func indexOf(env Env) *index {
 	x := &index{
-		Env: env, names: lineage.NamesOf(env.Merges), merges: map[string]record.Merge{}, pulls: map[int]origin{},
+		Env: env, names: lineage.NamesOf(env.Merges), merges: map[string]record.Merge{}, pulls: credit.ByPull(env.Merges),
 		applies: map[string][]record.Apply{}, runs: map[string][]int{}, reached: map[rootAt]bool{},
 	}
 	for _, m := range env.Merges {
 		x.merges[m.Commit] = m
-		if m.PR != nil {
-			known := x.pulls[*m.PR]
-			x.pulls[*m.PR] = origin{authors: lists.Union(known.authors, m.Authors), approvers: lists.Union(known.approvers, m.Approval.ApprovedBy)}
-		}
 	}
 	for _, r := range env.Applies {
 		x.applies[r.Commit] = append(x.applies[r.Commit], r)
@@ -55,11 +52,11 @@ func (x *index) recordsOf(i int) []record.Apply {
 	})
 }
 
-// origin is a Source with its authors and approvers.
+// origin is a Source with its merge. Other sources than a pull request have a merge with only the authors.
 type origin struct {
 	Source
 
-	authors, approvers []string
+	merge record.Merge
 }
 
 // carried returns the merges that a run applied to a root, newest first. It includes those whose records do not say
@@ -96,16 +93,14 @@ func pullsOf(merges []record.Merge) (numbers []int) {
 // merges. The result is never empty.
 func (x *index) originsOf(root record.RootChanges, pulls []int, merges []record.Merge) (all []origin) {
 	if by := x.Requesters[root.Op]; by != "" {
-		from := origin{Source: Source{Requested: true}, authors: []string{by}}
+		from := origin{Source: Source{Requested: true}, merge: record.Merge{Authors: []string{by}}}
 		if len(pulls) > 0 {
 			from.Pull = pulls[0]
 		}
 		return []origin{from}
 	}
 	for _, number := range slices.Compact(slices.Sorted(slices.Values(pulls))) {
-		from := x.pulls[number]
-		from.Pull = number
-		all = append(all, from)
+		all = append(all, origin{Source{Pull: number}, x.pulls[number]})
 	}
 	if len(all) > 0 {
 		return all
@@ -114,7 +109,7 @@ func (x *index) originsOf(root record.RootChanges, pulls []int, merges []record.
 	for _, m := range slices.Backward(merges) {
 		if m.Direct() {
 			pushed.Push = m.Commit
-			pushed.authors = lists.Union(pushed.authors, m.Authors)
+			pushed.merge.Authors = lists.Union(pushed.merge.Authors, m.Authors)
 		}
 	}
 	return []origin{pushed}

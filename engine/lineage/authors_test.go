@@ -171,3 +171,22 @@ func TestADeposedObjectIsFromTheMergeThatReplacedIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAFixSharesTheChangeThatFailed(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		later   string
+		outcome record.Outcome
+		want    []int
+	}{
+		"it only edits the root":         {"app: app.x=1", record.OutcomeFailed, []int{2}},
+		"it has a change of its own":     {"app: app.x=1 app.y=1", record.OutcomeFailed, nil},
+		"it edits another root":          {"net: app.x=1", record.OutcomeFailed, nil},
+		"the change had not yet started": {"app: app.x=1", record.OutcomeNotStarted, nil},
+	} {
+		got := lineage.Fixes(lineagetest.History("app: app.x=1", tt.later), failedRun("update", tt.outcome, ""), lineage.Part{Root: "app", Name: "x"})
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: got %v, want %v", name, got, tt.want)
+		}
+	}
+}

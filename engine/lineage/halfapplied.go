@@ -160,3 +160,25 @@ func fillsIn(partial, v digest.Value) bool {
 	}
 	return digest.Equal(partial, v)
 }
+
+// Fixes returns the pull requests that were merged to finish a change whose last apply failed, oldest first. They edit its
+// root and list no change there, so this one is all that they do.
+func Fixes(r rootstate.Range, runs []record.Changes, part Part) (numbers []int) {
+	failedAt := -1
+	for _, run := range runs {
+		result := startedParts([]record.Changes{run})[part]
+		if result == nil || result.Outcome == record.OutcomeApplied || result.Outcome == record.OutcomeNotStarted {
+			continue
+		}
+		if i := slices.Index(r.Commits, run.Commit); failedAt < 0 || i >= 0 && i < failedAt {
+			failedAt = i
+		}
+	}
+	for _, m := range slices.Backward(unapplied(r, part.Root)) {
+		onlyEdits := m.Own != nil && len(m.Own[part.Root]) == 0 && slices.Contains(m.Changed, part.Root)
+		if m.PR != nil && onlyEdits && slices.Index(r.Commits, m.Commit) < failedAt {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
+}

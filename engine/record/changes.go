@@ -50,6 +50,22 @@ type RootChanges struct {
 	Op        string           `json:"op"` // the operation whose approval covered it, such as pr-7
 	Outcome   Outcome          `json:"outcome"`
 	Resources []ResourceChange `json:"resources,omitempty"`
+
+	// Earlier releases wrote none of the next fields. Read them with package credit.
+
+	// Approvals are those that the run relied on for the root.
+	Approvals []UsedApproval `json:"approvals,omitempty"`
+	// StillApproved are the pull requests whose own approval of the root was valid, even if another one covered it.
+	StillApproved []int `json:"stillApproved,omitempty"`
+	// EndedAt is when the outcome was first recorded.
+	EndedAt string `json:"endedAt,omitempty"`
+}
+
+// UsedApproval is who approved in one place. Op is "" if that is not known, and Gate is "" on a pull request.
+type UsedApproval struct {
+	Op   string   `json:"op,omitempty"`
+	Gate string   `json:"gate,omitempty"`
+	By   []string `json:"by"`
 }
 
 // ResourceChange is a change to one resource.

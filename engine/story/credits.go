@@ -1,22 +1,31 @@
 package story
 
 import (
-	"github.com/chant-bot/chant/engine/lists"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/credit"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
-// ApproversByRoot returns who approved the merge's changes in each root that has run them.
-func (p Past) ApproversByRoot() map[string][]string {
-	all := map[string][]string{}
-	for _, run := range p.Runs {
-		for _, root := range run.Roots {
-			one := Past{Merge: p.Merge, Runs: []record.Changes{{Commit: run.Commit, Roots: []record.RootChanges{root}}}}
-			if who := one.approvers(); len(who) > 0 {
-				all[root.Root] = lists.Union(all[root.Root], who)
-			}
-		}
+func (p Past) facts() credit.Facts { return credit.Facts{Merge: p.Merge, Later: p.Later, Runs: p.Runs} }
+
+func (p Past) credits(finished bool) credit.Roots {
+	f := p.facts()
+	f.Finished = finished
+	return credit.OfMerge(f)
+}
+
+// withoutSuperseded returns the members of a finished merge without those that it never changed, unless none would be left.
+func withoutSuperseded(r report.Report, credits credit.Roots) []report.Member {
+	rest := slices.DeleteFunc(slices.Clone(r.Members), func(m report.Member) bool {
+		return credits.Of(m.Member).Fate == credit.Superseded && !slices.ContainsFunc(r.ChangeSet.EntriesOf(m.Member), lineage.Changing)
+	})
+	if len(rest) == 0 {
+		return r.Members
 	}
-	return all
+	return rest
 }
 
 // UnapprovedIn returns the unapproved merges whose code an approval of the roots would approve too.

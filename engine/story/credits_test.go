@@ -1,7 +1,7 @@
 package story
 
 import (
-	"reflect"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -16,7 +16,7 @@ func TestEachRootHasItsOwnApprovers(t *testing.T) {
 		return record.Changes{Roots: []record.RootChanges{{Root: root, Outcome: record.OutcomeApplied, Resources: resources}}}
 	}
 	past := Past{Merge: record.Merge{PR: new(1)}, Runs: []record.Changes{applied("net", 1, "alice"), applied("app", 1, "bob"), applied("net", 2, "carol")}}
-	if got := past.ApproversByRoot(); !reflect.DeepEqual(got, map[string][]string{"net": {"alice"}, "app": {"bob"}}) {
+	if got := past.Result("").Credits; fmt.Sprint(len(got), got.Of("net").Approvals.Names(), got.Of("app").Approvals.Names()) != "2 [alice] [bob]" {
 		t.Errorf("got %v", got)
 	}
 }
@@ -28,7 +28,7 @@ func TestAWithdrawnApprovalIsNotCredited(t *testing.T) {
 	for ranUnder, want := range map[string]string{"alice bob": "alice", "bob": "bob", "": "alice"} {
 		resources := []record.ResourceChange{{Pulls: []int{1}, Approvers: strings.Fields(ranUnder)}}
 		run := record.Changes{Roots: []record.RootChanges{{Root: "app", Op: "pr-2", Outcome: record.OutcomeApplied, Resources: resources}}}
-		if got := (Past{Merge: merge, Runs: []record.Changes{run}}).ApproversByRoot()["app"]; strings.Join(got, " ") != want {
+		if got := (Past{Merge: merge, Runs: []record.Changes{run}}).credits(true).Approvers(); strings.Join(got, " ") != want {
 			t.Errorf("under %q: got %v, want %s", ranUnder, got, want)
 		}
 	}

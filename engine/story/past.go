@@ -4,11 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/lineage"
-	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -72,23 +70,6 @@ func (p Past) AppliedBefore(commit string) bool {
 			return r.Outcome == record.OutcomeApplied && slices.ContainsFunc(r.Resources, p.isOwn)
 		})
 	})
-}
-
-// AppliedAt returns the start of the last run that applied one of the merge's changes, or else one of its roots.
-// It is zero if the ledger has none.
-func (p Past) AppliedAt() (at time.Time) {
-	for _, run := range p.Runs {
-		for _, r := range run.Roots {
-			if r.Outcome != record.OutcomeApplied {
-				continue
-			}
-			first := at.IsZero() && slices.Contains(p.Merge.Changed, r.Root)
-			if first || slices.ContainsFunc(r.Resources, p.isOwn) {
-				at, _ = time.Parse(time.RFC3339Nano, run.Timestamp) // an invalid one is not shown
-			}
-		}
-	}
-	return at
 }
 
 // FailedBefore reports whether a run at another commit started one of the merge's members and did not finish it.
@@ -164,7 +145,7 @@ func (p Past) settled(pending func(Part) bool) []Settled {
 				continue
 			}
 			part := Part{Root: root, Name: name}
-			if !pending(part) && p.editedSince(p.Merge.Commit, root) {
+			if !pending(part) && p.facts().IsOvertaken(root) {
 				all[part] = Settled{Entry: changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Fate: Superseded}
 			}
 		}
@@ -225,33 +206,6 @@ func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, chan
 	return Settled{Entry: e, Fate: Fate(result.Describe()), effect: Sum(s.effect, effect)}, true
 }
 
-// approvers returns who approved the merge's applied changes. The approvers of a later pull request, whose plan only
-// inherited them, are named only if this merge had no valid approval.
-func (p Past) approvers() (who []string) {
-	for _, run := range p.Runs {
-		for _, root := range run.Roots {
-			_, _, ofPull := project.PullOf(root.Op)
-			for _, c := range root.Resources {
-				switch {
-				case !p.isOwn(c):
-				case ofPull && p.Merge.Approved != nil && p.stillApproved(c):
-					who = lists.Union(who, p.Merge.Approval.ApprovedBy)
-				case ofPull && len(lists.Without(c.Approvers, p.Merge.Authors)) > 0: // they approved only the later one
-					who = lists.Union(who, lists.Without(c.Approvers, p.Merge.Authors))
-				default:
-					who = lists.Union(who, c.Approvers)
-				}
-			}
-		}
-	}
-	return who
-}
-
-// stillApproved reports whether the merge's own approval was valid when a change ran. Early records name no approvers.
-func (p Past) stillApproved(c record.ResourceChange) bool {
-	return len(c.Approvers) == 0 || len(lists.Among(c.Approvers, p.Merge.Approval.ApprovedBy)) > 0
-}
-
 // Result returns what has become of a merge that an apply at a commit has finished, from the ledger alone.
 func (p Past) Result(commit string) Story {
 	r := report.Report{Stage: report.Apply, Env: p.Merge.Env, Project: p.Merge.Project, Head: commit, ChangeSet: &changeset.Document{}}
@@ -261,7 +215,7 @@ func (p Past) Result(commit string) Story {
 // finish completes the report of a merge's own changes with those of earlier runs. ran reports that the
 // report's run applied one of its roots.
 func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
-	s := Story{Finished: true}
+	s := Story{Finished: true, Credits: p.credits(true)}
 	shown := map[Part]int{}
 	for i, e := range r.ChangeSet.Entries {
 		if lineage.Changing(e) {
@@ -289,7 +243,8 @@ func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
 	if ran || slices.ContainsFunc(p.Merge.Changed, func(root string) bool { return p.finishedAt(root) != "" }) {
 		r.Status = report.Applied
 	}
-	if who := p.approvers(); len(who) > 0 {
+	r.Members = withoutSuperseded(r, s.Credits)
+	if who := s.Credits.Approvers(); len(who) > 0 {
 		r.Approval.ApprovedBy = who
 	}
 	s.Report = p.withNotices(r)

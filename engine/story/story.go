@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
@@ -57,6 +58,8 @@ type Story struct {
 	// Report has the status of the pull request's roots, and only the gates that they wait at.
 	Report report.Report
 	Others lineage.Others
+	// Credits says who approved the changes that have run, and when they applied.
+	Credits credit.Roots
 	// Settled are the pull request's changes that are no longer planned, and so are not in Report.
 	Settled []Settled
 	// Left are the pull request's roots that have not finished.
@@ -326,7 +329,7 @@ func isAdvice(warning string) bool {
 }
 
 func (t teller) unfinished(left []report.Member) Story {
-	s := Story{Report: t.withNotices(t.run.Report), Others: t.others, Left: names(left), Gated: names(left), Blockers: t.blockers(left)}
+	s := Story{Report: t.withNotices(t.run.Report), Others: t.others, Left: names(left), Gated: names(left), Blockers: t.blockers(left), Credits: t.credits(false)}
 	s.Applying = t.run.Running && slices.ContainsFunc(left, t.mayStillRun)
 	s.OnlyBlocked = !s.Applying && len(s.Blockers) > 0 && !slices.ContainsFunc(left, func(m report.Member) bool { return t.stopOf(m).Cause != "" })
 	for _, b := range s.Blockers {

@@ -246,7 +246,7 @@ func TestAnAuthorIsNotNamedAsTheApprover(t *testing.T) {
 	t.Parallel()
 	applied := record.RootChanges{Op: "pr-2", Resources: []record.ResourceChange{{Pulls: []int{1}, Approvers: []string{"ann", "bob"}}}}
 	past := Past{Merge: record.Merge{PR: new(1), Authors: []string{"ann"}}, Runs: []record.Changes{{Roots: []record.RootChanges{applied}}}}
-	if got := past.approvers(); !slices.Equal(got, []string{"bob"}) {
+	if got := past.credits(true).Approvers(); !slices.Equal(got, []string{"bob"}) {
 		t.Errorf("got %q", got)
 	}
 }

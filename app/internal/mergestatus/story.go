@@ -10,7 +10,7 @@ import (
 
 // NoteStory converts a story, which says what became of a pull request's changes, to the form that a note shows.
 func NoteStory(s story.Story) note.Story {
-	told := note.Story{Inherited: InheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
+	told := note.Story{Inherited: InheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Credits: s.Credits, Merged: true}
 	told.AlsoApproved = map[string][]report.Merge{}
 	for name, merges := range s.AlsoApproved {
 		told.AlsoApproved[name] = mergeRows(merges)

@@ -3,7 +3,6 @@ package gather
 import (
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards"
@@ -63,8 +62,7 @@ func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at pl
 		run.Status = hosting.RunEnded
 	}
 	v := r.reportView(client.Repo, at, policy, run, s.Report, mergestatus.NoteStory(s))
-	v.AppliedAt = past.AppliedAt()
-	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
+	v.AppliedAt = s.Credits.AppliedAt()
 	for _, g := range applying.ClosedGates(run.Apply) { // each root may have a gate, so collect all their needs
 		if g.Kind == applygates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
 			v.Note.Ask.Missing = slices.Concat(v.Note.Ask.Missing, g.Missing)
@@ -84,8 +82,8 @@ func (r Reader) mergeOnLedger(ctx context.Context, client *repository.Client, at
 		return account, v, nil
 	}
 	s := past.Result(commit)
-	in := note.Input{Report: s.Report, Story: mergestatus.NoteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
-	return mergestatus.AccountOf(mergestatus.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: past.AppliedAt()}, nil
+	in := note.Input{Report: s.Report, Story: mergestatus.NoteStory(s), Forge: client.Repo.Instance}
+	return mergestatus.AccountOf(mergestatus.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: s.Credits.AppliedAt()}, nil
 }
 
 // undoneMerge describes a merge that was reverted. It lists what a failed run had already applied, because a revert restores

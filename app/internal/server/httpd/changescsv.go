@@ -5,6 +5,7 @@ import (
 	"encoding/csv"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,10 +15,10 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// changeColumns are the columns of the CSV file. A warning's row fills only the last two.
+// changeColumns are the columns of the CSV file. A warning's row fills only result and remark.
 var changeColumns = []string{
 	"started", "repository", "environment", "project", "root", "address", "action", "source", "pull_request", "title", "url",
-	"written_by", "approved_by", "commit", "run_finished", "result", "remark",
+	"written_by", "approved_by", "commit", "run_finished", "result", "remark", "merged_by", "approved_on", "applied",
 }
 
 // downloadChanges sends a row for each resource of every matching change, whatever the page.
@@ -51,7 +52,10 @@ func (h *historyPages) downloadChanges(w http.ResponseWriter, r *http.Request) {
 	write(changeColumns)
 	// A gap in the history is permanent, so it is reported in the file instead of failing every download.
 	for _, warning := range log.warnings {
-		write(append(make([]string, len(changeColumns)-2, len(changeColumns)), "warning", warning))
+		cells := make([]string, len(changeColumns))
+		cells[slices.Index(changeColumns, "result")] = "warning"
+		cells[slices.Index(changeColumns, "remark")] = warning
+		write(cells)
 	}
 	for _, c := range log.changes {
 		for _, row := range c.matching {
@@ -72,11 +76,16 @@ func (c *loggedChange) cells(row changelog.Row) []string {
 	} else if c.Push != "" {
 		source = "direct push"
 	}
+	applied := ""
+	if !row.AppliedAt.IsZero() {
+		applied = row.AppliedAt.Format(time.RFC3339)
+	}
 	return []string{
 		timeOf(c.Timestamp).UTC().Format(time.RFC3339), c.repo.FullName(), c.Env, c.Project, row.Root, row.Address, actionWord(row.Action),
 		cmp.Or(c.Cause, source), number, title, link,
 		strings.Join(c.authors(), ", "), strings.Join(wording(c.repo.Instance).approvers(row.Approvers), ", "),
 		c.Commit, strconv.FormatBool(!c.Partial), string(cmp.Or(row.Outcome, record.OutcomeUnknown)), remarkOnRow(row),
+		wording(c.repo.Instance).name(c.MergedBy), strings.Join(row.ApprovedOn, ", "), applied,
 	}
 }
 

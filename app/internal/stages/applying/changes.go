@@ -9,9 +9,9 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/lineage"
-	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/rootstate"
@@ -28,14 +28,15 @@ const (
 )
 
 // changesFiles returns the ledger files that list what the run is about to change or has changed.
-func changesFiles(a *Apply, snap *ledger.Snapshot, at progress, now time.Time) ([]ledger.File, error) {
+func changesFiles(a *Apply, snap *ledger.Snapshot, at progress, now string) ([]ledger.File, error) {
 	_, confirmed, confirmErr := confirmUnknown(a, snap)
-	own, err := ownChangesFiles(a, snap, at)
-	last, lastErr := lastChangesFiles(a, snap, now)
-	return slices.Concat(confirmed, own, last), errors.Join(confirmErr, lastErr, err)
+	own, err := ownChangesFiles(a, snap, at, now)
+	changedAt, timeErr := time.Parse(time.RFC3339Nano, now)
+	last, lastErr := lastChangesFiles(a, snap, changedAt)
+	return slices.Concat(confirmed, own, last), errors.Join(confirmErr, timeErr, lastErr, err)
 }
 
-func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
+func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress, now string) ([]ledger.File, error) {
 	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.Commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an older version started this run without recording changes
@@ -51,15 +52,18 @@ func ownChangesFiles(a *Apply, snap *ledger.Snapshot, at progress) ([]ledger.Fil
 		for _, name := range p.State.Order {
 			if outcome := outcomeOf(a, p.State.Members[name], at != starting); outcome != "" {
 				own := origins.Only(func(m record.Merge) bool { return included.Affects(m, name, a.changes) })
-				resources := resourceChanges(a, p, name, own, remaining)
-				executor.ResultsOf(p.State.Members[name]).AddTo(resources)
-				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: coveringOp(a, name), Outcome: outcome, Resources: resources})
+				root := rootChanges(a, p, name, sources{own, remaining, earlier})
+				root.Outcome = outcome
+				c.Roots = append(c.Roots, root)
 			}
 		}
 	}
 	c.Notices = finishedNotices(a)
-	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
+	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token)}
 	stored, found, err := snap.Read(file.Path)
+	before, _ := record.ParseChanges(stored) // a missing or invalid record is replaced
+	stampEnds(c.Roots, before.Roots, now)
+	file.Content = c.JSON()
 	nothingToRecord := !found && len(c.Roots) == 0 && len(c.Notices) == 0
 	if err != nil || nothingToRecord || slices.Equal(stored, file.Content) {
 		return nil, err
@@ -80,9 +84,8 @@ func Changed(a *Apply) changelog.Roots {
 			}
 			root := record.RootChanges{Root: name, Outcome: outcome}
 			if p.Set != nil && p.Set.Document != nil && p.Set.Members[name] != nil {
-				root.Resources = resourceChanges(a, p, name, nil, included)
+				root.Resources = rootChanges(a, p, name, sources{included: included}).Resources
 			}
-			executor.ResultsOf(m).AddTo(root.Resources)
 			for _, c := range changelog.RootsOf([]record.RootChanges{root}) {
 				if len(c.Approvers) == 0 { // it has no resources
 					c.Approvers = a.approversOf(p, name)
@@ -121,14 +124,41 @@ func outcomeOf(a *Apply, m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func resourceChanges(a *Apply, p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
+// sources is what says which pull requests a change is from.
+type sources struct {
+	origins  lineage.Origins
+	included rootstate.Range
+	// earlier are the runs at the older commits of the range.
+	earlier []record.Changes
+}
+
+func (s sources) pullsOf(e changeset.Entry) []int {
+	pulls, listed := lineage.Pulls(s.included, report.PartOf(e))
+	if !listed { // the merges do not list their own changes, so compare their approved plans
+		return s.origins.Pulls(e)
+	}
+	return append(pulls, lineage.Fixes(s.included, s.earlier, report.PartOf(e))...)
+}
+
+// rootChanges returns the record of a root's plan in a pass, without its outcome.
+func rootChanges(a *Apply, p *Pass, member string, from sources) record.RootChanges {
+	root := approvedRoot(a, p, member)
+	root.Resources = resourceChanges(a, p, member, from)
+	executor.ResultsOf(p.State.Members[member]).AddTo(root.Resources)
+	if a.Correction != nil { // it is from no merge
+		return root
+	}
+	merges := credit.ByPull(a.Merges)
+	for i, c := range root.Resources {
+		root.Resources[i].Approvers = credit.ApproversOf(merges, root, c)
+	}
+	return root
+}
+
+func resourceChanges(a *Apply, p *Pass, member string, from sources) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
-		pulls, listed := lineage.Pulls(included, report.PartOf(e))
-		if !listed { // the merges do not list their own changes, so compare their approved plans
-			pulls = origins.Pulls(e)
-		}
-		c.Pulls = pulls
-		c.Approvers = lists.Union(approversOfPulls(a, included.Merges, pulls, member), approversOfResource(a, p, member, origins.Omitting(member, e.Address)))
+		c.Pulls = from.pullsOf(e)
+		c.Approvers = approversOfResource(a, p, member, from.origins.Omitting(member, e.Address))
 		if r := a.Correction.repair(); r != nil && r.PR > 0 {
 			c.Pulls = []int{r.PR}
 		}
@@ -146,29 +176,6 @@ func resourceChanges(a *Apply, p *Pass, member string, origins lineage.Origins, 
 		}
 	}
 	return all
-}
-
-// approversOfPulls returns who approved a root's plan in some pull requests. They count as approvers of a change even
-// if a later plan that includes it is the one that covers the root.
-func approversOfPulls(a *Apply, merges []record.Merge, pulls []int, member string) (names []string) {
-	for _, m := range merges {
-		if m.PR != nil && slices.Contains(pulls, *m.PR) && m.ApprovedSources[member] != "" {
-			approvers, _ := a.mergeApprovers(m.Commit)
-			names = lists.Union(names, approvers)
-		}
-	}
-	return names
-}
-
-// approversOfResource returns who approved the change of one resource. If possible it leaves out the approvers of the
-// merges in others, whose plans did not show that resource.
-func approversOfResource(a *Apply, p *Pass, member string, others []string) []string {
-	for _, names := range [][]string{a.approversOf(p, member, others...), a.approversOf(p, member), a.approversOf(&a.Pass, member)} {
-		if len(names) > 0 {
-			return names
-		}
-	}
-	return a.approvers() // the pass has no approval of its own
 }
 
 // ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.

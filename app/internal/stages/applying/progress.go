@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
@@ -64,7 +63,7 @@ func (ex *execution) claim(ctx context.Context) error {
 	return repository.Pushed(ex.in.Client.Ledger.UpdateFetched(ctx, "Apply attempt", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		trackSteps(a, env)
 		if env.Owns(a.Token) || env.Continues(a.Token) {
-			return changesFiles(a, snap, starting, ex.Now())
+			return changesFiles(a, snap, starting, gate.Timestamp(ex.Now()))
 		}
 		attempt := record.Attempt{
 			Env: env.Name, Commit: a.State.Commit, Base: a.State.Base, Digest: a.State.Digest, Token: a.Token,
@@ -76,7 +75,7 @@ func (ex *execution) claim(ctx context.Context) error {
 		case err != nil:
 			return nil, &repository.Refusal{Message: err.Error()}
 		}
-		return changesFiles(a, snap, starting, ex.Now())
+		return changesFiles(a, snap, starting, gate.Timestamp(ex.Now()))
 	})))
 }
 
@@ -85,7 +84,7 @@ func (ex *execution) storePause(ctx context.Context) error {
 	a := ex.apply
 	return repository.Pushed(ex.in.Client.Ledger.Update(ctx, "Apply paused", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		untrackSteps(a, env)
-		return changesFiles(a, snap, paused, ex.Now())
+		return changesFiles(a, snap, paused, gate.Timestamp(ex.Now()))
 	})))
 }
 
@@ -125,7 +124,7 @@ func (ex *execution) storeAttempt(ctx context.Context, complete bool) error {
 			env.Attempt.Rounds = heldForRounds(a)
 		}
 		if complete {
-			return changesFiles(a, snap, ended, ex.Now())
+			return changesFiles(a, snap, ended, end.EndedAt)
 		}
 		env.Attempt.ApprovedBy = lists.Union(env.Attempt.ApprovedBy, usedApprovers(a))
 		env.Attempt.Passed = passedCommands(a)
@@ -149,8 +148,7 @@ func recordPart(a *Apply, snap *ledger.Snapshot, env *rootstate.Env, end rootsta
 	if len(end.Reserved) > 0 {
 		at = starting
 	}
-	endedAt, _ := time.Parse(time.RFC3339Nano, end.EndedAt) // written by gate.Timestamp
-	changes, changesErr := changesFiles(a, snap, at, endedAt)
+	changes, changesErr := changesFiles(a, snap, at, end.EndedAt)
 	return append(part, changes...), errors.Join(err, changesErr)
 }
 
@@ -183,7 +181,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, client *repository.Clien
 			return endBeside(a, snap, env, a.end(st.Now()))
 		}
 		files, err := recordFiles(a, snap, done, *env)
-		changes, changesErr := changesFiles(a, snap, ended, st.Now())
+		changes, changesErr := changesFiles(a, snap, ended, end.EndedAt)
 		if err := errors.Join(err, changesErr); err != nil || len(files) == 0 {
 			env.Ran(end.Ran)
 			return changes, err

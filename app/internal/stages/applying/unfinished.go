@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/lists"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -53,17 +52,8 @@ func usedApprovers(a *Apply) (names []string) {
 }
 
 // approversOf returns who approved a root, apart from the approvals of some merge commits.
-func (a *Apply) approversOf(p *Pass, member string, except ...string) (names []string) {
-	names = lists.Union(names, p.ApprovedBy)
-	if p == &a.Pass && p.State.Via != record.ViaMerges {
-		names = lists.Union(names, a.Approval.ApprovedBy)
-	}
-	for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
-		if slices.Contains(p.Covering[key], member) && !slices.Contains(except, key) {
-			names = lists.Union(names, a.approversAt(key, member))
-		}
-	}
-	return names
+func (a *Apply) approversOf(p *Pass, member string, except ...string) []string {
+	return approvalsOf(a, p, member, except...).Names()
 }
 
 // approvers returns everyone whose approval the apply used, at any gate.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -52,8 +53,9 @@ func Changes(ctx context.Context, client *repository.Client, current *project.De
 		if err != nil {
 			return err
 		}
-		names, err := e.readNames(f.Root)
-		h.Changes = append(h.Changes, f.selectFrom(e.projectName, names, runs)...)
+		merges, err := e.readMerges()
+		creditApprovers(runs, merges)
+		h.Changes = append(h.Changes, f.selectFrom(e.projectName, lineage.NamesOf(merges), runs)...)
 		return err
 	})
 	if errors.Is(err, errNoLedger) {
@@ -108,13 +110,19 @@ func (e *environment) readChanges() (runs []record.Changes, _ error) {
 	return runs, err
 }
 
-// readNames returns the renames of roots. It reads the merge records only if root is not empty.
-func (e *environment) readNames(root string) (lineage.Names, error) {
-	if root == "" {
-		return lineage.Names{}, nil
+// creditApprovers leaves each change only the approvers whom its merges credit. Earlier releases recorded others too.
+func creditApprovers(runs []record.Changes, merges []record.Merge) {
+	byPull := credit.ByPull(merges)
+	for _, run := range runs {
+		if run.Cause != "" && run.Cause != record.ForRelease { // it is from no merge
+			continue
+		}
+		for _, root := range run.Roots {
+			for i, c := range root.Resources {
+				root.Resources[i].Approvers = credit.ApproversOf(byPull, root, c)
+			}
+		}
 	}
-	merges, err := e.readMerges()
-	return lineage.NamesOf(merges), err
 }
 
 func (e *environment) readMerges() (merges []record.Merge, _ error) {

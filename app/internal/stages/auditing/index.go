@@ -40,7 +40,7 @@ type Index struct {
 }
 
 // indexFormat must change whenever the same records would give other parts.
-const indexFormat = 1
+const indexFormat = 2
 
 // CatalogName names the only part that is not named by its content. Replacing it switches the whole index, so a replica
 // never reads a mix of two.

@@ -71,6 +71,7 @@ func (e *environment) readLog(ctx context.Context) (changelog.Env, error) {
 	merges, mergesErr := e.readMerges()
 	applies, appliesErr := e.readAllApplies()
 	settle(runs)
+	creditApprovers(runs, merges)
 	env := changelog.Env{Name: e.name, Project: e.projectName, Runs: runs, Merges: merges, Applies: applies, Requesters: map[string]string{}}
 	repairs, err := repository.ReadRepairs(e.snap, e.prefix)
 	if err != nil {
