@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // refusedPlanner sends its change, and gets an error.
@@ -27,6 +28,22 @@ func (p refusedPlanner) For(engine.Repo, string, string, stage.CredentialKind) (
 
 func (refusedPlanner) Apply(context.Context, engine.Planned, engine.Sink) (engine.Outcome, error) {
 	return engine.Outcome{Error: "no quota"}, nil
+}
+
+// movingPlanner plans only to move a resource, in place of each update.
+type movingPlanner struct{ *valuePlanner }
+
+func (p movingPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
+	return p, nil
+}
+
+func (p movingPlanner) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+	planned, err := p.valuePlanner.Plan(ctx, t, sink)
+	if len(planned.Part.Entries) > 0 {
+		planned.Part.Entries = nil
+		planned.Details.Moved = []terraform.Move{{From: "a.old", To: "a.x"}}
+	}
+	return planned, err
 }
 
 // rewriteLedger replaces a file, as someone who can push to the ledger could.
@@ -68,6 +85,17 @@ func TestTheAuditListsUnfinishedRuns(t *testing.T) {
 			audit := e.audit()
 			hasUnfinished(e, audit, half)
 			e.contains(audit.Applies[len(audit.Applies)-1].Changed.Describe(), "changed app (3 updated)")
+		},
+		"a run that only moves a resource is finished": func(e *estate) {
+			e.Drivers = movingPlanner{e.planner}
+			e.approved(1, "x = 1", "x = 2")
+			e.merge(1)
+			e.apply("211")
+			audit := e.audit()
+			if len(audit.Unfinished)+len(audit.Gaps) > 0 {
+				e.t.Fatalf("gaps %+v, unfinished %+v", audit.Gaps, audit.Unfinished)
+			}
+			e.contains(audit.Applies[len(audit.Applies)-1].Changed.Describe(), "changed app (1 moved)")
 		},
 		"a revocation after the run is no gap": func(e *estate) {
 			failHalfway(e)

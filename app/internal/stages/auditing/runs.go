@@ -67,7 +67,9 @@ func (e *environment) takeApplied(r record.Apply) (changelog.Roots, error) {
 		return root.Outcome == record.OutcomeApplied && project.RepairOf(root.Op) == 0 && (!isPart(r) || slices.Contains(r.Members, root.Root))
 	}
 	planned := func(root changelog.Root) bool {
-		return finished(root) && (plan.Doc == nil || len(root.Resources) == 0 || !cover.Nothing(plan.Doc, root.Root, true))
+		// A plan has no entry for a move.
+		hasEntries := slices.ContainsFunc(root.Resources, func(c changelog.Resource) bool { return c.Action != record.ActionMove })
+		return finished(root) && (plan.Doc == nil || !hasEntries || !cover.Nothing(plan.Doc, root.Root, true))
 	}
 	for _, run := range slices.Backward(e.runsAt[r.Commit]) {
 		// The run of a complete apply has finished all its roots.
