@@ -30,7 +30,9 @@ type Merge struct {
 	// Pull is 0 for a commit without a pull request.
 	Pull int
 	// Stacked reports that the pull request is a layer of a stack.
-	Stacked  bool
+	Stacked bool
+	// Predates reports that the merge is older than the environment.
+	Predates bool
 	Forge    engine.Instance
 	Progress reconcile.Merge
 	// Record is nil until the merge is recorded.
@@ -182,6 +184,9 @@ func (m Merge) ofProgress() Standing {
 	case reconcile.Recording:
 		return Of(Wait{Reason: ReasonRecording, Description: Recording})
 	case reconcile.OutsideHistory:
+		if m.Predates {
+			return done(Ended, NothingToApply+": the merge is older than this environment")
+		}
 		return done(Ended, "not recorded: the merge is outside the recorded history")
 	case reconcile.NothingToApply:
 		return done(Untouched, NothingToApply)

@@ -178,12 +178,12 @@ func TestTheStatusesOfOvertakenCommits(t *testing.T) {
 	t.Parallel()
 	failed := Entry{Merge: "failed", Standing: Standing{State: Waiting, Reason: ReasonFailed, Outcome: note.Failure, Summary: "failed: db"}}
 	for outcome, want := range map[string]map[string]string{
-		note.Success: {"head": "its run", "failed": "included in the apply of head", "older": "included in the apply of head"},
+		note.Success: {"head": "its run", "failed": "included in the apply of head", "older": Account{Run: Run{Report: report.Report{Head: "head"}}, Undone: true}.Standing().Summary},
 		note.Pending: {"head": "its run", "failed": "failed: db", "older": continued},
 	} {
 		all, tracked := Commits{
 			Line: []string{"newer", "head", "failed", "older"}, Head: "head", Runs: map[string]Status{"head": {Outcome: outcome, Summary: "its run"}},
-			Tracked: []string{"newer", "failed", "older", "removed"}, Stored: []Entry{failed},
+			Tracked: []string{"newer", "failed", "older", "removed"}, Stored: []Entry{failed}, Overtaken: map[string]Overtaken{"older": {Undone: true}},
 		}.Statuses()
 		got := map[string]string{}
 		for commit, s := range all {
@@ -207,6 +207,17 @@ func TestACommitWithoutARunOfItsOwnShowsWhyItWaits(t *testing.T) {
 	}.Statuses()
 	if all["failed"].Summary != "failed: db" || !slices.Equal(tracked, []string{"failed", "head"}) {
 		t.Errorf("got %v, tracking %v", all, tracked)
+	}
+}
+
+func TestACommitAtAGateShowsACheckThatHasFailedSince(t *testing.T) {
+	t.Parallel()
+	stored := []Entry{{Merge: "head", Standing: Of(Wait{Reason: ReasonChecksFailed, Failure: true, Description: "unit failed"})}}
+	for outcome, want := range map[string]string{note.Pending: "unit failed", note.Success: "its run"} {
+		all, _ := Commits{Head: "head", Runs: map[string]Status{"head": {Outcome: outcome, Summary: "its run"}}, Stored: stored}.Statuses()
+		if got := all["head"].Summary; got != want {
+			t.Errorf("%s: got %q, want %q", outcome, got, want)
+		}
 	}
 }
 

@@ -66,13 +66,36 @@ func (r Root) standing(merges index) RootStanding {
 	case root.Stop.Cause == record.Frozen:
 		return r.unlessHeldUp(merges, RootStanding{State: rootstate.Pending, Reason: "waits for an apply, now that its freeze has ended"})
 	case stopped:
-		return RootStanding{State: stateOf(root.Stop.Cause), Reason: r.explain(root.Stop) + r.remarks(merges)}
+		return r.stopped(merges, root.Stop)
 	case r.Pending != "":
 		return r.unlessHeldUp(merges, r.pending())
 	case r.Applied == "" && root.State == record.State{}:
 		return r.unlessHeldUp(merges, RootStanding{State: rootstate.NotApplied})
 	}
 	return RootStanding{State: rootstate.UpToDate}
+}
+
+// stopped explains a root that the last apply did not finish. Its merge may since have met an obstacle that the ledger does
+// not have, such as a failed check. The recorded stop would then name a step that ends nothing.
+func (r Root) stopped(merges index, stop record.Stop) RootStanding {
+	s := RootStanding{State: stateOf(stop.Cause), Reason: r.explain(stop) + r.remarks(merges)}
+	if s.State != rootstate.Waiting && s.State != rootstate.Blocked {
+		return s
+	}
+	if e, found := merges.find(r.Place, func(e Entry) bool { return e.Merge == r.Pending && e.isObstructed() }); found {
+		return RootStanding{State: rootstate.Waiting, Reason: e.Summary}
+	}
+	_, denied := merges.find(r.Place, func(e Entry) bool { return slices.Contains(e.Denied, r.Name) })
+	if denied && stop.Cause == record.NotApproved {
+		s.Reason = "is denied by a policy that nobody can waive; merge a fix or a revert"
+	}
+	return s
+}
+
+// isObstructed reports whether something outside the merge's run has to be put right first.
+func (s Standing) isObstructed() bool {
+	outside := s.Reason.Next() == NextFix || s.Reason.NeedsOperator()
+	return s.Outcome == note.Failure && outside && s.Reason != ReasonDenied && s.Source != FromRewrite
 }
 
 // stateOf is rootstate.StateOf, but shows a step with an unknown outcome as failed, to agree with its merge's reason
@@ -138,7 +161,7 @@ func (r Root) waitsFor(c Cause) bool {
 }
 
 // knownToLedger are the reasons to wait that the ledger shows too. For these, it is newer than a merge's stored state.
-var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonFailed, ReasonFrozen, ReasonEarlier}
+var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonDenied, ReasonFailed, ReasonFrozen, ReasonEarlier}
 
 // unlessHeldUp returns fromLedger, unless the root's pending merge waits for something that the ledger cannot see, such as
 // a worker. It then returns that merge's reason.

@@ -35,6 +35,14 @@ func TestTheStandingOfARoot(t *testing.T) {
 			o.Green = "old"
 			*s = Of(Wait{Reason: ReasonChecksFailed, Failure: true, Description: "unit failed"})
 		},
+		"waiting: unit failed later": func(o *rootstate.Overview, s *Standing) {
+			stop(record.Stop{Cause: record.NotApproved})(o, s)
+			*s = Standing{Source: FromRun}.waitingFor(Wait{Reason: ReasonChecksFailed, Failure: true, Description: "unit failed later"})
+		},
+		"waiting: is denied by a policy": func(o *rootstate.Overview, s *Standing) {
+			stop(record.Stop{Cause: record.NotApproved})(o, s)
+			s.Denied = []string{"app"}
+		},
 		"blocked: waits for net":              stop(record.Stop{Cause: record.Dependency, By: "net"}),
 		"blocked: waits for removed, because": stop(record.Stop{Cause: record.NotStarted}),
 		"; #7 has failed in dev; also needs an approval": func(o *rootstate.Overview, s *Standing) {

@@ -25,6 +25,8 @@ type Run struct {
 	// Stops has the roots that the apply did not start, and Gates has its closed gates.
 	Stops map[string]record.Stop
 	Gates []Gate
+	// Denied are the roots that a policy denies, and that nobody can waive.
+	Denied []string
 	// Cancelled says who cancelled the apply, as in "cancelled by alice".
 	Cancelled string
 	// Retry says how to run the apply again after a failure. It may be "".
@@ -97,8 +99,18 @@ func (a Account) Standing() Standing {
 	if s.Next == NextRetry && a.RetriesByApproval() {
 		s.Next = NextApprove
 	}
-	s.Unapproved = lists.Union(note.UncoveredWaits(a.Shown), a.askedMeanwhile())
+	s.Denied = a.Denied
+	if s.Reason == ReasonApproval && a.isDenied(s.Cause.Root) {
+		s.Reason = ReasonDenied
+		s.Next = ReasonDenied.Next()
+	}
+	s.Unapproved = lists.Without(lists.Union(note.UncoveredWaits(a.Shown), a.askedMeanwhile()), a.Denied)
 	return s
+}
+
+// isDenied reports whether no approval can finish the merge, which waits at a root.
+func (a Account) isDenied(waitsAt string) bool {
+	return slices.ContainsFunc(a.Denied, func(root string) bool { return a.Own == nil || root == waitsAt || slices.Contains(a.Own, root) })
 }
 
 // askedMeanwhile returns the merge's roots that can be approved now, although something else stops them too.

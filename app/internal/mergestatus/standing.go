@@ -90,6 +90,8 @@ type Standing struct {
 	URL    string `json:"url,omitempty"`
 	// Unapproved are the roots that will need an approval once their present wait has ended.
 	Unapproved []string `json:"unapproved,omitempty"`
+	// Denied are the roots of its run that a policy denies, and that nobody can waive.
+	Denied []string `json:"denied,omitempty"`
 	// Unconfirmed is set while the server does not trust the ledger's record of the merge's apply. That ends when someone
 	// accepts the ledger.
 	Unconfirmed bool `json:"-"`

@@ -14,6 +14,7 @@ const (
 	ReasonApplying      Reason = "applying"
 	ReasonInJob         Reason = "ci-job"
 	ReasonApproval      Reason = "approval"
+	ReasonDenied        Reason = "denied" // by a policy that nobody can waive
 	ReasonFailed        Reason = "failed"
 	ReasonFrozen        Reason = "frozen"
 	ReasonUnread        Reason = "unread"
@@ -51,7 +52,7 @@ func (r Reason) Next() Next {
 		return NextRetry
 	case ReasonFrozen:
 		return NextUnfreeze
-	case ReasonChecksFailed, ReasonChecksMissing, ReasonRewritten, ReasonDeclaration:
+	case ReasonChecksFailed, ReasonChecksMissing, ReasonRewritten, ReasonDeclaration, ReasonDenied:
 		return NextFix
 	case ReasonLedger, ReasonPushRejected, ReasonJobFailing, ReasonNoWorker, ReasonUnknown:
 		return NextAskOperator

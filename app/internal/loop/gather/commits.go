@@ -51,13 +51,49 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 		}
 	}
 	overtaken := lists.Without(lists.Union(tracked, facts.Included), slices.Collect(maps.Keys(facts.Runs)))
+	if len(overtaken) == 0 && hosting.HasStopped(newest) {
+		facts.Stored, err = r.storedOf(ctx, client, at, []string{head})
+		return facts, err
+	}
 	if len(overtaken) == 0 {
 		return facts, nil
 	}
 	line, lineErr := hosting.MainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
 	facts.Line = repository.SHAs(line)
-	facts.Stored, err = r.storedOf(ctx, client, at, overtaken)
-	return facts, errors.Join(lineErr, err)
+	facts.Stored, err = r.storedOf(ctx, client, at, append(overtaken, head))
+	if err := errors.Join(lineErr, err); err != nil || facts.Runs[head].Outcome != note.Success {
+		return facts, err
+	}
+	facts.Overtaken = map[string]mergestatus.Overtaken{}
+	for _, commit := range overtaken {
+		if !repository.Older(line, commit, head) {
+			continue
+		}
+		facts.Overtaken[commit], err = r.ReadOvertaken(ctx, client, at, commit, head)
+		if err != nil {
+			return facts, err
+		}
+	}
+	return facts, nil
+}
+
+// ReadOvertaken reads what has become of a commit, once the apply of a later one is complete. It asks what the note of its
+// pull request asks, so the two agree.
+func (r Reader) ReadOvertaken(ctx context.Context, client *repository.Client, at place, commit, applied string) (o mergestatus.Overtaken, _ error) {
+	snap, err := client.Ledger.Fetched(ctx)
+	if err == nil {
+		o.Record, err = repository.ReadMerge(snap, project.LedgerPrefix(at.Project), at.Env.Name, commit)
+	}
+	if err != nil || o.Record == nil || o.Record.Status == string(report.Nothing) {
+		return o, err
+	}
+	past, err := readPast(ctx, client, at, *o.Record, applied)
+	if err != nil {
+		return o, err
+	}
+	o.Undone = r.superseded(ctx, client, at, past, applied)
+	o.Missed, err = missedRoots(ctx, client, at, o.Record)
+	return o, err
 }
 
 // withPushHint says how to see and approve a waiting plan that has a direct push, which has no note.

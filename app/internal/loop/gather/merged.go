@@ -3,6 +3,7 @@ package gather
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
@@ -13,6 +14,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/credit"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -42,6 +45,9 @@ func (r Reader) MergedViews(ctx context.Context, client *repository.Client, chan
 		err = errors.Join(err, facts.add(ctx, change, at))
 	}
 	declared, _ := client.Declaration(ctx, change.MergeCommit) // nil if it is invalid or not fetched
+	for _, m := range facts.merges {
+		m.facts.Predates = declared != nil && !guards.Declares(declared, m.policy)
+	}
 	for i, entry := range facts.board().Merges {
 		m := facts.merges[i]
 		v, viewErr := m.view(ctx, entry.Standing)
@@ -50,7 +56,7 @@ func (r Reader) MergedViews(ctx context.Context, client *repository.Client, chan
 			continue
 		}
 		r.addAbsent(ctx, client, &v.Note)
-		v.Predates = declared != nil && !guards.Declares(declared, m.policy)
+		v.Predates = m.facts.Predates
 		views = append(views, v)
 	}
 	if err != nil {
@@ -91,6 +97,7 @@ func (m *merge) view(ctx context.Context, s mergestatus.Standing) (pullview.View
 	}
 	v = v.WithStanding(m.at, s)
 	v.Commit = m.change.MergeCommit
+	v.Acts = m.acts(v.Note.Story.Credits)
 	v.KeepNote = m.at.Env.MergeApproves && m.facts.Progress.RecordDue
 	v.Unlinked = !m.ByJob(m.at) && recording.RecordedAsDirect(m.snap, m.at, m.change.MergeCommit)
 	// The pull request's plan stays in the note until a run has tried it.
@@ -98,6 +105,22 @@ func (m *merge) view(ctx context.Context, s mergestatus.Standing) (pullview.View
 		return v, nil
 	}
 	return m.addPlan(ctx, v)
+}
+
+// acts returns what people have done to the merge's roots. It skips a record that cannot be read, because the note must not
+// fail for the sake of its timeline.
+func (m *merge) acts(credits credit.Roots) []credit.Act {
+	if m.Job != nil || len(credits) == 0 {
+		return nil
+	}
+	env, _ := repository.ReadHolds(m.snap, m.prefix(), m.at.Env.Name)
+	var lines []gate.Record
+	for _, op := range credits.LaterOps() {
+		own, _ := guards.GateLines(m.snap, m.prefix(), op)
+		lines = append(lines, own...)
+	}
+	elsewhere := func(line gate.Record) bool { return line.Environment != m.at.Env.Name }
+	return credits.Acts(m.change.MergedAt, env.Holds.Acts, slices.DeleteFunc(lines, elsewhere))
 }
 
 func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, error) {

@@ -10,6 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -95,8 +97,17 @@ func (run Run) Verdict() string { return RunCommitStatus(run, "").Summary }
 
 // RunCommitStatus is the status of a run's commit. That of a failed one ends with retry, if that is not empty.
 func RunCommitStatus(run Run, retry string) mergestatus.Status {
-	outcome, summary := RunFacts(run, note.Input{Report: runview.Total(run.Apply)}, retry).Status()
+	outcome, summary := RunFacts(run, note.Input{Report: runview.Total(run.Apply), Ask: note.Ask{Missing: denials(run.Apply)}}, retry).Status()
 	return mergestatus.Status{Outcome: outcome, Summary: summary}
+}
+
+// denials returns the policy denials at an apply's closed gates that lack a waiver, by root.
+func denials(a *applying.Apply) (all []gate.Need) {
+	for _, g := range applying.ClosedGates(a) {
+		all = append(all, g.Missing...)
+	}
+	slices.SortStableFunc(all, func(x, y gate.Need) int { return strings.Compare(x.Member, y.Member) })
+	return slices.DeleteFunc(all, func(n gate.Need) bool { return !n.Denied })
 }
 
 // RunFacts returns what package mergestatus needs to derive the state of a run. shown is the run's note.
@@ -113,6 +124,11 @@ func RunFacts(run Run, shown note.Input, retry string) mergestatus.Run {
 		}
 		closed.Main = closed.Name == a.Policy.Env.Gate
 		facts.Gates = append(facts.Gates, closed)
+	}
+	for _, n := range denials(a) {
+		if n.Final() {
+			facts.Denied = lists.Union(facts.Denied, []string{n.Member})
+		}
 	}
 	if retry != "" && facts.RetriesByApproval() {
 		facts.Retry = approveHint

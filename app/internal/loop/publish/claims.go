@@ -28,6 +28,8 @@ type Claim struct {
 	Merged      bool   `json:"merged,omitempty"`
 	// Declined reports that chant does not plan the pull request.
 	Declined bool `json:"declined,omitempty"`
+	// Asks marks a plan status that has succeeded, and whose description asks for something before the merge.
+	Asks bool `json:"asks,omitempty"`
 	// Released marks a pending plan status whose pull request was closed or has a new head. Any new claim replaces it.
 	// It is kept so that the status is still ended if the pull request is reopened and merged without a new plan.
 	Released bool `json:"released,omitempty"`
@@ -93,7 +95,8 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 		for _, name := range slices.Sorted(maps.Keys(all)) { // after the merge, drop the claims from before it
 			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
 				delete(all[name], change.Number)
-				if c.State == note.Pending && len(all[name]) == 0 && pullview.StageOf(name) == project.StagePlan {
+				outdated := c.State == note.Pending || c.Asks
+				if outdated && len(all[name]) == 0 && pullview.StageOf(name) == project.StagePlan {
 					all[name][change.Number] = Claim{State: note.Success, Description: "merged; see the status of its apply", URL: c.URL, Merged: true}
 				}
 				names = lists.Union(names, []string{name})

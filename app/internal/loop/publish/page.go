@@ -23,6 +23,7 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 	}
 	page.Events = page.Timeline(p.change, published, p.before, p.Now().UTC())
 	page.State = p.change.State
+	page.MergedBy = p.change.MergedBy.Login
 	if p.isWhole() {
 		shown := p.note()
 		shown.PageURL = ""

@@ -249,7 +249,8 @@ func (p *pull) combinedClaim(stage string) (Claim, bool) {
 	shown := p.note()
 	s, ok := pullview.CombinedStatus(stage, p.views, p.before, shown)
 	declined := slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.Declined }) || !slices.ContainsFunc(p.views, func(v pullview.View) bool { return !v.Former })
-	return Claim{State: s.State, Description: s.Description, URL: shown.PageURL, Declined: declined}, ok && (p.complete || s.State != note.Success)
+	asks := isPlanned(s) && slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.Row.Phase.NeedsPerson() })
+	return Claim{State: s.State, Description: s.Description, URL: shown.PageURL, Declined: declined, Asks: asks}, ok && (p.complete || s.State != note.Success)
 }
 
 // claimNamed returns the status of the environment and project that uses a name, or the combined status if none does.

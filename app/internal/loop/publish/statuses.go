@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -44,5 +45,14 @@ func (w Writer) ShowStatuses(ctx context.Context, client *repository.Client, cha
 }
 
 func claimOf(v pullview.View, s pullview.Status) Claim {
-	return Claim{State: s.State, Description: s.Description, URL: cmp.Or(v.Note.RunURL, v.Note.LogURL), Declined: v.Declined || v.Former}
+	approval := v.Note.Report.Approval
+	asks := approval.Status == report.Changed || len(approval.Missing) > 0
+	return Claim{
+		State: s.State, Description: s.Description, URL: cmp.Or(v.Note.RunURL, v.Note.LogURL), Declined: v.Declined || v.Former,
+		Asks: asks && isPlanned(s),
+	}
+}
+
+func isPlanned(s pullview.Status) bool {
+	return s.Stage == project.StagePlan && s.State == note.Success
 }

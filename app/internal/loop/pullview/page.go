@@ -19,7 +19,9 @@ type Page struct {
 	Heading string             `json:"heading"`
 	Step    string             `json:"step,omitempty"`
 	State   engine.ChangeState `json:"state"`
-	Events  []Event            `json:"events,omitempty"`
+	// MergedBy is a login. It is "" if the forge did not say, and in the pages of earlier releases.
+	MergedBy string  `json:"mergedBy,omitempty"`
+	Events   []Event `json:"events,omitempty"`
 }
 
 // PageFact stores the Page of a pull request.
@@ -55,10 +57,9 @@ func (p Page) Timeline(change engine.Change, views []View, before []PullState, n
 	for _, v := range Shown(views, before) {
 		last, _ := StateAt(before, v.At.Env.Name, v.At.Project)
 		told := cmp.Or(lastApproval(events, v.At), approvalEvent(last.Row))
-		for _, e := range v.eventsSince(last, told, change.State == engine.Open, now) {
+		for _, e := range slices.Concat(v.actEvents(), v.eventsSince(last, told, change.State == engine.Open, now)) {
 			e.Env = v.At.Env.Name
 			e.Project = v.At.Project
-			e.URL = v.Row.URL
 			if !slices.Contains(events, e) { // skip a repeat, as after a failure to store the states
 				events = append(events, e)
 			}
@@ -107,6 +108,17 @@ func approvalEvent(row note.Row) string {
 	return approvedEvent + row.ApproverNames()
 }
 
+// actEvents have no link, because the row's changes with each run, and they must stay equal to the stored ones.
+func (v View) actEvents() (events []Event) {
+	if v.Finalized {
+		return nil
+	}
+	for _, act := range v.Acts {
+		events = append(events, Event{At: act.At, Text: string(act.Verb) + by(v.Note.Forge.ShortName(act.By))})
+	}
+	return events
+}
+
 func (v View) eventsSince(last PullState, toldApproval string, open bool, now time.Time) (events []Event) {
 	row := v.Row
 	sameRow := !last.RowInferred && row.State == last.Row.State && row.Phase == last.Row.Phase
@@ -114,19 +126,19 @@ func (v View) eventsSince(last PullState, toldApproval string, open bool, now ti
 	case v.Finalized || row.Phase == note.PhaseUnchanged:
 		return nil
 	case open && v.Plan.ID != 0 && v.Plan.ID != last.PlanID && row.Phase == note.PhaseFailed:
-		return []Event{{At: v.Plan.PlannedAt.UTC(), Text: note.PlainState(row.State)}}
+		return []Event{{URL: row.URL, At: v.Plan.PlannedAt.UTC(), Text: note.PlainState(row.State)}}
 	case open && v.Plan.ID != 0 && v.Plan.ID != last.PlanID:
-		events = append(events, Event{At: v.Plan.PlannedAt.UTC(), Text: "planned: " + row.ChangesText()})
+		events = append(events, Event{URL: row.URL, At: v.Plan.PlannedAt.UTC(), Text: "planned: " + row.ChangesText()})
 	}
 	switch {
 	case open && v.Plan.ID == 0: // no event until the next plan shows whether the approvals still count
 	case open && approvalEvent(row) != toldApproval:
-		events = append(events, Event{At: now, Text: approvalEvent(row)})
+		events = append(events, Event{URL: row.URL, At: now, Text: approvalEvent(row)})
 	case open || v.Standing.State == "" || sameRow:
 	case row.Phase == note.PhaseApplied:
-		events = append(events, Event{At: cmp.Or(v.AppliedAt, now).UTC(), Text: "applied: " + row.ChangesText() + approvedBy(row)})
+		events = append(events, Event{URL: row.URL, At: cmp.Or(v.AppliedAt, now).UTC(), Text: "applied: " + row.ChangesText() + approvedBy(row)})
 	case row.Phase.NeedsPerson() || v.Done:
-		events = append(events, Event{At: now, Text: row.State})
+		events = append(events, Event{URL: row.URL, At: now, Text: row.State})
 	}
 	return events
 }

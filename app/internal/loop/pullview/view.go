@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -42,6 +43,8 @@ type View struct {
 	Message, Retry string
 	AppliedAt      time.Time
 	Row            note.Row
+	// Acts are what people have done to its roots since the merge, for the timeline.
+	Acts []credit.Act
 }
 
 // Status is a commit status of a stage.

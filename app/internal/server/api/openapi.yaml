@@ -432,6 +432,7 @@ components:
         state: {type: string, enum: [open, merged, closed]}
         head: {type: string}
         branch: {type: string, description: "Its base branch."}
+        mergedBy: {type: string, description: "Absent unless the forge has said who merged it."}
         summary: {type: string, description: "The heading of its note. It may change."}
         next: {type: string, description: "The next step, for people."}
         envs: {type: array, items: {$ref: "#/components/schemas/PullEnv"}, description: "Each comes after those that apply first."}

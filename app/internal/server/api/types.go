@@ -46,6 +46,7 @@ type PullDetail struct {
 	State      string        `json:"state"`
 	Head       string        `json:"head"`
 	Branch     string        `json:"branch"`
+	MergedBy   string        `json:"mergedBy,omitempty"`
 	Summary    string        `json:"summary,omitempty"`
 	Next       string        `json:"next,omitempty"`
 	Envs       []PullEnv     `json:"envs"`

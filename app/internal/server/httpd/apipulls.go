@@ -38,7 +38,7 @@ func (h *apiHandlers) apiPullOf(p storedPull) api.PullDetail {
 	plain := func(markdown string) string { return note.Plain(note.PlainState(markdown)) }
 	out := api.PullDetail{
 		Pull:       api.Pull{Number: p.number, Title: note.Plain(first.Title), Author: note.Plain(first.Author), URL: pullURL(p.repo, p.number)},
-		Repository: apiRef(p.repo), State: string(p.status()), Head: first.Head, Branch: note.Plain(first.BaseBranch),
+		Repository: apiRef(p.repo), State: string(p.status()), Head: first.Head, Branch: note.Plain(first.BaseBranch), MergedBy: note.Plain(p.page.MergedBy),
 		Summary: plain(p.page.Heading), Next: note.Plain(p.page.Step), PageURL: h.options.URL(hosting.PullPath(p.repo.Key(), p.number)), Timeline: []api.Event{},
 	}
 	for _, state := range p.states {

@@ -77,7 +77,7 @@ func (h *apiHandlers) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, erro
 	runs, err := h.apiRunsOf(r.Context(), []storage.ListedRun{listed}, map[string]store.Repo{row.RepoKey: repo}, map[store.RunTarget]int64{row.RunTarget: newest.ID})
 	rep := reportOf(kept)
 	markRunning(rep, kept.Apply.Passes())
-	page := pages.Run{Members: pages.MembersOf(rep, runview.ApproversByRoot(kept.Apply))}
+	page := pages.Run{Members: pages.MembersOf(runview.WithPendingCounts(kept.Apply, rep), runview.ApproversByRoot(kept.Apply))}
 	markCancelled(&page, rep)
 	wording(repo.Instance).run(&page)
 	detail := api.RunDetail{Run: runs[0], Message: note.Plain(wording(repo.Instance).text(rep.Message)), Results: make([]api.Result, len(page.Members))}

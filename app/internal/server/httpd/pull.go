@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
@@ -67,7 +66,7 @@ func (h *pullPages) pull(r *http.Request) (pages.Page, error) {
 	}
 	view := pages.PullPage{
 		Progress: progressOf(repo, number, p.states), Repo: repo.FullName(), RepoURL: repositoryURL(repo), ForgeURL: pullURL(repo, number),
-		Branch: p.states[0].BaseBranch, Status: string(p.status()), Note: p.page.Note, Timeline: timelineOf(p.page.Events),
+		Branch: p.states[0].BaseBranch, Status: string(p.status()), MergedBy: p.page.MergedBy, Note: p.page.Note, Timeline: timelineOf(p.page.Events),
 	}
 	page := pages.PullRequest{Frame: h.out.frame(r, strings.TrimSpace("#"+strconv.Itoa(number)+" "+view.Title), "home"), View: view}
 	if slices.ContainsFunc(p.states, func(state pullview.PullState) bool { return isMoving(state.Row.Phase) }) || requested(r) != "" {
@@ -119,15 +118,14 @@ func (h *pullPages) addPullActions(r *http.Request, page *pages.PullRequest, p s
 	}
 }
 
-// timelineOf returns a pull request's events for its page. It joins equal ones that happened in several environments at
-// about the same time.
+// timelineOf returns a pull request's events for its page. It joins equal ones that happened in several environments in
+// the same second, because a row shows one time.
 func timelineOf(events []pullview.Event) (all []pages.Event) {
-	const together = time.Minute
 	for _, e := range events {
 		env := pages.NamedLink{Text: pullview.NameOf(e.Env, e.Project), URL: e.URL}
 		last := len(all) - 1
 		repeats := last >= 0 && slices.ContainsFunc(all[last].Envs, func(known pages.NamedLink) bool { return known.Text == env.Text })
-		if last < 0 || repeats || all[last].Text != e.Text || e.At.Sub(all[last].At) > together {
+		if last < 0 || repeats || all[last].Text != e.Text || e.At.Unix() != all[last].At.Unix() {
 			all = append(all, pages.Event{At: e.At, Text: e.Text})
 			last++
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // runPages serves the pages of runs, repairs and reported runs.
@@ -44,7 +45,7 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 		Frame: h.out.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
 		Env: row.Env, Project: row.Project, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
-		Weight: pages.WeightOf(rep.ChangeSet), Named: pages.NamedOf(rep), Members: pages.MembersOf(rep, runview.ApproversByRoot(a)),
+		Weight: pages.WeightOf(rep.ChangeSet), Named: pages.NamedOf(rep), Members: pages.MembersOf(runview.WithPendingCounts(a, rep), runview.ApproversByRoot(a)),
 		WaveRows: pages.WaveRowsOf(rep), Groups: pages.GroupsOf(rep), Fallbacks: pages.FallbacksOf(rep),
 		Approvals: pages.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}
@@ -101,7 +102,10 @@ func (h *runPages) addProgress(r *http.Request, page *pages.Run, shown shownRun)
 	if err != nil {
 		return err
 	}
-	page.Resources = log.resources(shown.a)
+	// "0 of 2 applied" would be read as the result of the later run.
+	if resources := log.resources(shown.a); page.LaterURL == "" || resources.Done > 0 {
+		page.Resources = resources
+	}
 	return nil
 }
 
@@ -161,7 +165,9 @@ func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, ke
 	}
 	waits := rep.Green != nil && rep.Green.Approve != ""
 	if decided && (waits || rep.Status == report.Waiting) {
-		page.Status, page.Message, page.LaterURL = "superseded", "A later run superseded this one.", runURL(newest.ID)
+		if err := h.addSequel(r, page, shown.row, newest.ID); err != nil {
+			return err
+		}
 	}
 	if !decided {
 		h.addActions(r, page, shown, kept)
@@ -169,6 +175,30 @@ func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, ke
 		page.LaterURL = note.GateURL(page.LaterURL, askedGate(r))
 	}
 	return nil
+}
+
+// addSequel says what has become of a run that stopped to wait. After an approval, another run applies the same commit.
+func (h *runPages) addSequel(r *http.Request, page *pages.Run, row store.Run, newest int64) error {
+	runs, err := h.facts.RecentRuns(r.Context(), row.RunTarget)
+	own := slices.IndexFunc(runs, func(other storage.ListedRun) bool { return other.ID == row.ID })
+	last := slices.IndexFunc(runs, func(other storage.ListedRun) bool {
+		return other.Commit == row.Commit && own >= 0 && other.Correction == runs[own].Correction
+	})
+	if last < 0 || last == own {
+		page.Status = "superseded"
+		page.Message = "A later run superseded this one."
+		page.LaterURL = runURL(newest)
+		return err
+	}
+	page.Status = "continued"
+	page.Verdict = "in a later run: " + runs[last].Verdict
+	page.Message = "This page shows where the apply stopped to wait."
+	page.LaterURL = runURL(runs[last].ID)
+	if runs[last].Run.Status == string(hosting.RunRunning) {
+		page.Refresh = lookAgain
+		page.Every = lookAgain
+	}
+	return err
 }
 
 // addActions adds the waiting gates and the buttons of an environment's newest run.

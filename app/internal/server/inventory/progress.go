@@ -7,9 +7,11 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
@@ -67,7 +69,11 @@ func (p *progress) merge(commit string, later rootstate.Renames) (_ Merge, roots
 		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
 	}
 	changed, known := rootstate.ChangedRoots(*m)
-	for _, root := range lists.Union(changed, rootstate.Readers(*m)) {
+	readers, err := p.changedReaders(*m, later)
+	if err != nil {
+		return Merge{}, nil, false, err
+	}
+	for _, root := range lists.Union(changed, readers) {
 		roots = append(roots, later.Of(root))
 	}
 	if !known {
@@ -76,6 +82,35 @@ func (p *progress) merge(commit string, later rootstate.Renames) (_ Merge, roots
 	later.AddEarlier(*m)
 	merge := Merge{Commit: commit, Pull: *cmp.Or(m.PR, new(0)), Unsure: !known}
 	return merge, roots, true, nil
+}
+
+// changedReaders returns the roots that a merge has changed through an output, or may still change. Its record also lists
+// those whose changes its plan only inherited, and those that turned out to have none.
+func (p *progress) changedReaders(m record.Merge, later rootstate.Renames) ([]string, error) {
+	readers := lists.Without(rootstate.Readers(m), m.Changed)
+	if len(readers) == 0 || m.PR == nil { // the records of runs name only pull requests
+		return readers, nil
+	}
+	runs, err := p.runsWith(m.Commit)
+	credits := credit.OfMerge(credit.Facts{Merge: m, Runs: runs})
+	return slices.DeleteFunc(readers, func(root string) bool {
+		passed := later.Of(root) == root && p.age(p.view.Reached(root)) <= p.age(m.Commit)
+		return passed && len(runs) > 0 && credits.Of(root).Fate == credit.NotRun // the first releases recorded no runs
+	}), err
+}
+
+// runsWith returns the runs of a commit and of the later ones, up to the first complete apply.
+func (p *progress) runsWith(commit string) (all []record.Changes, _ error) {
+	for _, later := range slices.Backward(p.view.IDs[:p.age(commit)+1]) {
+		runs, runsErr := repository.ReadChanges(p.snap, p.prefix(), p.Settings.Name, later)
+		apply, err := repository.ReadApply(p.snap, p.prefix(), p.Settings.Name, later)
+		all = append(all, slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" && run.Cause != record.ForRelease })...)
+		complete := apply != nil && len(apply.Behind) == 0
+		if err := errors.Join(runsErr, err); err != nil || complete {
+			return all, err
+		}
+	}
+	return all, nil
 }
 
 // readRecent reads the merges after base. Without a base, it reads those that are recorded.

@@ -57,7 +57,7 @@ type Cell struct {
 type PullPage struct {
 	Progress
 
-	Repo, RepoURL, ForgeURL, Branch, Status string
+	Repo, RepoURL, ForgeURL, Branch, Status, MergedBy string
 	// Note is Markdown. Without it, the page shows the cells.
 	Note     string
 	Approve  []NamedLink
