@@ -80,13 +80,18 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	line, err := hosting.MainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
-		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: mergestatus.IncludedIn(done.Commit).Summary}
+		s := pullview.Status{Stage: project.StageApply, State: note.Success}
 		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // a combined status needs each environment's result
 		if i == 0 {
 			s.Description, err = recordedDescription(snap, at, commit)
 		} else {
 			posted, err = r.write().ApplyState(ctx, client, commit, at)
 			stale = posted == note.Pending
+		}
+		if err == nil && stale && i > 0 {
+			var overtaken mergestatus.Overtaken
+			overtaken, err = r.Reader().ReadOvertaken(ctx, client, at, commit, done.Commit)
+			s.Description = overtaken.Status(done.Commit).Summary
 		}
 		if err == nil && stale {
 			err = r.write().SetStatus(ctx, client, commit, at, s, "")
