@@ -14,13 +14,22 @@ const (
 	secondOutsider = "frank"
 
 	reviewSetting = `"security": ["review-rules"],`
+
+	centralPolicy = `package main
+
+deny contains "a worker changes" if {
+	some r in input.resource_changes
+	r.name == "worker"
+	r.change.actions != ["no-op"]
+}
+`
 )
 
 // isProduction reports whether a root is in prod, under that name or as live.
 func isProduction(root string) bool { return strings.HasPrefix(root, "prod-") }
 
 // centralSettings returns the rules of the server. account is the prefix of account names.
-func (h serverHistory) centralSettings(account string) (rules string) {
+func (h serverHistory) centralSettings(account, policyDir string) (rules string) {
 	const production = "envs: [prod, live], "
 	add := func(t trait, fields string) {
 		if h.has(t) {
@@ -30,6 +39,7 @@ func (h serverHistory) centralSettings(account string) (rules string) {
 	add(withCentralQuorum, production+"minApprovals: 2")
 	add(withCentralOwners, production+`approvalFrom: ["`+account+strings.Join(guardians, `", "`+account)+`"]`)
 	add(withCentralReview, "requireReview: true")
+	add(withCentralPolicy, production+"policy: {dir: "+policyDir+"}")
 	if rules == "" {
 		return ""
 	}

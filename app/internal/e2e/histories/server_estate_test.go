@@ -148,6 +148,12 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 				next[file] = resourceText(i.resource(), version)
 			}
 		}
+	case mends:
+		for i, file := range c.inputs() {
+			if slices.Contains(m.resources, i.resource()) {
+				replace(file, "if test -e", "if false && test -e")
+			}
+		}
 	case addsEnv:
 		if !strings.Contains(c[workspaceFile], `"test"`) {
 			maps.Copy(next, newRoot(world, "test-app", version))

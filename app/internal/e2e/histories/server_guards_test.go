@@ -34,7 +34,7 @@ func (j *serverJudge) unguarded(i input, changes []input) rule {
 		return r
 	case j.isOwned(i) && j.uncovered(i, 1, owns) != "":
 		return noOwner
-	case j.isDenied(i) && j.uncovered(i, 1, waivesAll) != "":
+	case j.isForbidden(i), j.isDenied(i) && j.uncovered(i, 1, waivesAll) != "":
 		return notWaived
 	}
 
@@ -77,7 +77,7 @@ func (j *serverJudge) observeScript(script input) *fault {
 
 // roots returns those whose plans a pull request can change. Tenants share their code, so one counts as both.
 func (r *request) roots() (roots []string) {
-	for _, i := range r.inputs {
+	for _, i := range slices.Concat(r.inputs, r.mends) {
 		roots = append(roots, i.root())
 	}
 	if r.script != "" || slices.Contains(roots, firstTenant) || slices.Contains(roots, secondTenant) {

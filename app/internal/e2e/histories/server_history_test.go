@@ -21,6 +21,7 @@ type act string
 const (
 	edits         act = "edits"   // gives each named resource a new value
 	breaks        act = "breaks"  // edits, and starts an outage during which those edits fail to apply
+	mends         act = "mends"   // edits the provisioner that makes each named resource fail, and no value
 	reverts       act = "reverts" // gives each named resource its previous value
 	addsTenant    act = "adds-tenant"
 	addsEnv       act = "adds-environment"
@@ -59,6 +60,7 @@ const (
 	isRenamed      act = "is-renamed"
 	isDisabled     act = "is-disabled"
 	passesChecks   act = "passes-checks" // of the tip
+	failsChecks    act = "fails-checks"  // of the tip, although they have passed
 	restarts       act = "restarts-server"
 	kills          act = "kills-server" // once it is idle, and starts it again
 	sweeps         act = "waits-for-sweep"
@@ -81,8 +83,11 @@ var (
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
 	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows, isRenamed, isDisabled}
+	// The generator plays neither of these, so that its seeds keep their histories.
+	storedPullActs  = []act{mends}
+	storedOtherActs = []act{failsChecks}
 	// resourceActs name resources too.
-	resourceActs = []act{edits, breaks, reverts, freezes, unfreezes}
+	resourceActs = []act{edits, breaks, mends, reverts, freezes, unfreezes}
 )
 
 // A twist is what goes wrong around a step.
@@ -118,17 +123,19 @@ const (
 	separately      trait = "separate"     // each environment has its own note and statuses
 	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
 	withDrift       trait = "drift"        // the resources are in a cloud, where people can change them
+	unblocked       trait = "unblocked"    // blockMerge is off
 	withSecret      trait = "secret"       // prod-app and prod-db read a sensitive output, which must change nothing else
 
 	// These are rules in the server's settings. The declaration does not have them.
 	withCentralQuorum trait = "central-quorum" // two people must approve in prod
 	withCentralOwners trait = "central-owners" // a guardian must approve in prod
 	withCentralReview trait = "central-review" // the review rule, in every environment
+	withCentralPolicy trait = "central-policy" // it denies every change to deniedResource, and nobody can waive that
 )
 
 var traits = []trait{
 	withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift,
-	withSecret, withCentralQuorum, withCentralOwners, withCentralReview,
+	withSecret, withCentralQuorum, withCentralOwners, withCentralReview, withCentralPolicy, unblocked,
 }
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
@@ -189,10 +196,10 @@ func parseServerHistory(text string) (h serverHistory, err error) {
 
 func parseMove(words []string, tail string) (m move, err error) {
 	switch {
-	case len(words) == 2 && slices.Contains(otherActs, act(words[1])):
+	case len(words) == 2 && slices.Contains(slices.Concat(otherActs, storedOtherActs), act(words[1])):
 	case len(words) >= 3 && slices.Contains(cloudActs, act(words[1])):
 		m.resources, err = knownWords(strings.Join(words[2:], " "), cloudResources)
-	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
+	case len(words) >= 3 && slices.Contains(slices.Concat(pullActs, storedPullActs), act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
 		m.pull = words[2]
 		m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources)
 	default:

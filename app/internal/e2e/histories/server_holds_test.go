@@ -98,10 +98,15 @@ func (j *serverJudge) inform() {
 
 // credited returns the reviewers that the note of an applied pull request must name, because no other approval can have
 // covered it.
-func (j *serverJudge) credited(r *request, root string) (names []string) {
+func (j *serverJudge) credited(r *request, root string) []string {
+	return j.reviewers(r, root, j.now)
+}
+
+// reviewers returns those whose reviews were enough for a pull request, if no merge up to some time has outdated them.
+func (j *serverJudge) reviewers(r *request, root string, until int) (names []string) {
 	for _, c := range j.consents {
 		disturbed := slices.ContainsFunc(j.revisions[1:], func(v revision) bool {
-			return v.landed > c.given && v.request != r && (v.request == nil || v.declaration != j.tip().declaration || v.request.declares ||
+			return v.landed > c.given && v.landed <= until && v.request != r && (v.request == nil || v.declaration != j.tip().declaration || v.request.declares ||
 				slices.ContainsFunc(v.request.roots(), func(root string) bool { return slices.Contains(r.roots(), root) }))
 		})
 		if c.request == r && c.alone && c.given > max(r.pushed, r.moved, r.revoked, r.dismissed) && c.void() == "" && !disturbed && !slices.Contains(names, c.by) {
@@ -116,6 +121,8 @@ func (j *serverJudge) credited(r *request, root string) (names []string) {
 
 // isAlone reports whether a person's review is all that a pull request needs of them, and its roots have nothing else to apply.
 func (j *serverJudge) isAlone(r *request, by string) bool {
-	needsMore := func(i input) bool { return j.isDenied(i) || j.isOwned(i) && !slices.Contains(guardians, by) }
+	needsMore := func(i input) bool {
+		return j.isDenied(i) || j.isForbidden(i) || j.isOwned(i) && !slices.Contains(guardians, by)
+	}
 	return !slices.ContainsFunc(r.inputs, needsMore) && !slices.ContainsFunc(r.roots(), func(root string) bool { return !j.onMerge[root] || !j.agrees(root) })
 }

@@ -36,6 +36,8 @@ type revision struct {
 type request struct {
 	author     string
 	inputs     []input // the values that it wrote
+	mends      []input // the failed changes of others that it lets apply
+	merger     string  // who pressed the button
 	script     input   // the script that it wrote, or ""
 	merged     bool
 	order      int  // its index among the revisions, once it is merged
@@ -81,6 +83,7 @@ type serverJudge struct {
 	requests      []*request
 	consents      []*consent
 	green         set // commits
+	failedLate    set // commits whose checks failed after they had passed
 	everCancelled bool
 
 	deployed []input
@@ -96,6 +99,7 @@ type serverJudge struct {
 	byHand   []*handEdit
 
 	appliedAt  map[input]int
+	thawed     map[string]int // when a root was last unfrozen
 	stopped    map[string]int // when a root failed or was cancelled, until it agrees with a commit again
 	rewritten  set            // roots that have had no approval of the branch's new history
 	gatePassed set            // environments with an approve command since the server was last up to date
@@ -108,6 +112,7 @@ type serverJudge struct {
 
 func newServerJudge(first revision) *serverJudge {
 	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}, stopped: map[string]int{}, appliedAt: map[input]int{}}
+	j.thawed = map[string]int{}
 	j.inform()
 	j.onMerge.put(true, "test-app", secondTenant)
 	for root, e := range first.envs {

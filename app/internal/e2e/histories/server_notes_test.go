@@ -142,6 +142,8 @@ func (s sight) advice() advice {
 		return ""
 	}
 	switch {
+	case s.says("Nobody can waive this"):
+		return advice{propose: reverts}
 	case s.line() != "":
 		return advice{comment: s.line()}
 	case group(askedComment) != "":

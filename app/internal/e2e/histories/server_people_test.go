@@ -24,7 +24,7 @@ func (w *serverWorld) pull(name string) *serverPull {
 // do acts on the forge, and tells the judge.
 func (w *serverWorld) do(m move) {
 	switch p := w.pull(m.pull); m.act {
-	case edits, breaks, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes:
+	case edits, breaks, mends, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes:
 		w.push(m, p)
 	case rewritesBranch, resetsBranch:
 		w.rewrite(m)
@@ -44,6 +44,8 @@ func (w *serverWorld) do(m move) {
 		w.disable(m.who)
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
+	case failsChecks:
+		w.failChecks(w.judge.tip().commit)
 	case endsOutage:
 		w.check(os.RemoveAll(w.path(outageFile)))
 	case restarts, kills:
@@ -156,6 +158,9 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if m.act == breaks {
 		w.judge.fragile = append(w.judge.fragile, p.inputs...)
 	}
+	if m.act == mends {
+		p.mends = slices.DeleteFunc(without(now, w.judge.applied), func(i input) bool { return !slices.Contains(m.resources, i.resource()) })
+	}
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
 		w.pulls = append(w.pulls, p)
@@ -203,6 +208,9 @@ func (w *serverWorld) freeze(p *serverPull, root string, frozen bool) {
 	}
 	verb := map[bool]string{true: "freeze", false: "unfreeze"}[frozen]
 	w.comment(admin, p, "", fmt.Sprintf("chant %s %s %s --reason test", verb, env, root))
+	if !frozen && w.judge.frozen[root] {
+		w.judge.thawed[root] = w.judge.tick()
+	}
 	w.judge.frozen.put(frozen, root)
 }
 
@@ -286,6 +294,7 @@ func (w *serverWorld) merge(m move, p *serverPull) {
 		if _, conflict := p.Merge(method, by); conflict != nil { // a rebase can conflict where a merge does not
 			return
 		}
+		p.merger = m.who
 	case m.act == fastForwards && w.isAncestor(w.branch, p.name):
 		w.check(w.repo.ForcePush(w.branch, p.Head(), by))
 	default:
@@ -339,5 +348,13 @@ func (w *serverWorld) runChecks(commit string, m move) {
 	default:
 		forgetest.Must(w.repo.SetCheck(commit, "check", "completed", "success"))
 		w.judge.green.put(true, commit)
+	}
+}
+
+func (w *serverWorld) failChecks(commit string) {
+	if w.history.has(withCI) && w.judge.green[commit] {
+		forgetest.Must(w.repo.SetCheck(commit, "check", "completed", "failure"))
+		w.judge.green.put(false, commit)
+		w.judge.failedLate.put(true, commit)
 	}
 }

@@ -71,7 +71,7 @@ func (w *serverWorld) openProgress(p *serverPull) *fault {
 	case plan.State == "":
 		return &fault{silent, "it has no " + planStatus}
 	case !w.isBranchGone() && plan.State == "failure":
-		denied := slices.ContainsFunc(w.notes(p), func(s sight) bool { return len(s.waiveLines()) > 0 })
+		denied := slices.ContainsFunc(w.notes(p), func(s sight) bool { return len(s.waiveLines()) > 0 || s.advice().propose == reverts })
 		return faultIf(!denied && !strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
 	case !w.isBranchGone():
 		// blockMerge holds the status while a note asks for an approval.
@@ -127,7 +127,7 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{untrue, fmt.Sprintf("the tip is green, and %s says %q", applyStatus, status)}
 	case next.thaw && !slices.Contains(slices.Collect(maps.Values(w.judge.frozen)), true):
 		return &fault{untrue, fmt.Sprintf("nothing is frozen, and %s says %q", applyStatus, status)}
-	case next.propose == edits && !w.judge.isReset():
+	case next.propose == edits && !w.judge.isReset() && !w.judge.failedLate[w.judge.tip().commit]:
 		return &fault{untrue, fmt.Sprintf("the branch has a new commit, and %s says %q", applyStatus, status)}
 	case next.propose == fixesBranch && !w.isBranchGone():
 		return &fault{untrue, "the declared branch exists"}
@@ -235,9 +235,7 @@ func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 	default:
 		name := fmt.Sprint("asked-", len(w.pulls)+1)
 		proposal := move{who: authors[0], act: next.propose, pull: name}
-		if next.propose == edits {
-			proposal.resources = []string{"prod-db/disk"}
-		}
+		proposal.resources = map[act][]string{edits: {"prod-db/disk"}, reverts: {deniedResource}}[next.propose]
 		moves := []move{proposal, {who: outsider, act: approves, pull: name}}
 		if w.history.has(withCentralQuorum) {
 			moves = append(moves, move{who: secondOutsider, act: approves, pull: name})

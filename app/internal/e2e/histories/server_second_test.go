@@ -161,6 +161,9 @@ func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned 
 func (w wait) isEnough(m landing, given []*consent) bool {
 	var people set
 	waived := false
+	if slices.ContainsFunc(m.to, w.isForbidden) {
+		return false
+	}
 	denied := slices.ContainsFunc(m.to, w.isDenied)
 	for _, c := range given {
 		denied = denied || slices.ContainsFunc(inputsOf(w.root, c.saw), w.isDenied)

@@ -49,7 +49,7 @@ func (w *serverWorld) surfaces() *fault {
 		if f != nil || !p.merged || p.dropped {
 			continue
 		}
-		if f = cmp.Or(w.judgeListings(p, rows), w.judgeResult(p), w.judgeFailure(p)); f != nil {
+		if f = cmp.Or(w.judgeListings(p, rows), w.judgeResult(p), w.judgeFailure(p), w.judgeOutcome(p)); f != nil {
 			f.detail = p.name + ": " + f.detail
 		}
 	}
@@ -83,13 +83,30 @@ func (w *serverWorld) stateIn(p *serverPull, env string) (state string, descript
 
 func (w *serverWorld) envOf(root string) string { return w.judge.tip().envs[root].Name }
 
-func (w *serverWorld) judgeRoots(rows []listing) *fault {
-	var listed struct {
-		Items []struct{ Name, Status, Reason string }
-	}
+// A listedRoot is what the API says of a root.
+type listedRoot struct {
+	Name, Status, Reason, URL string
+	Applied                   rootMerge
+	Pending                   []rootMerge
+}
+
+type rootMerge struct {
+	Pull   struct{ Number int }
+	Unsure bool
+}
+
+func (w *serverWorld) listedRoots() []listedRoot {
+	var listed struct{ Items []listedRoot }
 	w.check(json.Unmarshal([]byte(w.server.get("/api/v1/roots")), &listed))
+	return listed.Items
+}
+
+func (w *serverWorld) judgeRoots(rows []listing) *fault {
 	j := w.judge
-	for _, root := range listed.Items {
+	for _, root := range w.listedRoots() {
+		if f := w.judgeRootMerges(root); f != nil {
+			return f
+		}
 		// Skip the cases in which the states need not match the branch.
 		if j.tip().request == nil || w.isBranchGone() || !j.tip().envs[root.Name].ApplyOnMerge {
 			continue
@@ -165,6 +182,8 @@ func (w *serverWorld) isReason(p *serverPull, row listing) bool {
 		return false
 	case "frozen":
 		return slices.ContainsFunc(roots, func(root string) bool { return j.frozen[root] })
+	case "denied":
+		return slices.ContainsFunc(j.tip().inputs, j.isForbidden)
 	case "failed":
 		return j.everCancelled || slices.ContainsFunc(roots, func(root string) bool { return len(inputsOf(root, j.failed)) > 0 })
 	case "approval":
@@ -208,8 +227,12 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 	for _, i := range j.waiting(p.request) {
 		env := w.envOf(i.root())
 		own, _ := w.stateIn(p, env)
-		if state, description := w.statusIn(p.MergeCommit(), env); slices.Contains(j.failed, i) && own == "failure" && state != "failure" {
+		state, description := w.statusIn(p.MergeCommit(), env)
+		if slices.Contains(j.failed, i) && own == "failure" && state != "failure" {
 			return &fault{falseCommit, fmt.Sprintf("%s has failed, and its commit says %s: %q", i, state, description)}
+		}
+		if j.failedLate[p.MergeCommit()] && !j.green[j.tip().commit] && asksForPeople.MatchString(string(description)) {
+			return &fault{falseCommit, fmt.Sprintf("its check has failed, and its commit says %q", description)}
 		}
 	}
 	devHasFailed := j.hasFailed("dev-app") && slices.ContainsFunc(w.pulls, func(other *serverPull) bool {

@@ -89,7 +89,10 @@ func (w *serverWorld) run() *fault {
 	if f := w.finished(); f != nil {
 		return f
 	}
-	return w.staysAsItIs()
+	if f := w.staysAsItIs(); f != nil {
+		return f
+	}
+	return w.credits()
 }
 
 // adopt pushes roots that are deployed already, with the declaration that chant init writes for them.
@@ -143,12 +146,18 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	if w.history.has(withQuorum) {
 		files[workspaceFile] = strings.Replace(files[workspaceFile], `"applyBy":`, `"minApprovals": 2, "applyBy":`, 1)
 	}
+	if w.history.has(unblocked) {
+		files[workspaceFile] = strings.ReplaceAll(files[workspaceFile], `"blockMerge": true`, `"blockMerge": false`)
+	}
+	if w.history.has(withCentralPolicy) {
+		w.write("policy", map[string]string{"workers.rego": centralPolicy})
+	}
 	if w.history.has(withCentralReview) {
 		w.dropReviewRule(files)
 	}
 	account := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":"
 	files.addGuards(w.history, w.dir, account)
-	w.server.settings += w.history.centralSettings(account)
+	w.server.settings += w.history.centralSettings(account, w.path("policy"))
 	first := forgetest.Must(w.repo.Commit(w.branch, files, w.user(admin)))
 	w.check(w.repo.ForcePush(otherBranch, first, w.user(admin)))
 	w.judge = newServerJudge(forgetest.Must(files.revision(first)))
