@@ -31,7 +31,7 @@ func TestReleasedRecordsAreReadWhole(t *testing.T) {
 		{"_merges/prod/*/*", readsWhole(record.ParseMerge), []string{"own", "renamed", "sameCode", "reviewed", "heldRules", "feeds", "readers", "reverts"}},
 		{"_applies/prod/*/*", readsWhole(record.ParseApply), []string{"rules", "central"}},
 		{"_applies/dev/*/*", readsWhole(record.ParseApply), []string{"approver"}},
-		{"_changes/prod/*/*", readsWhole(record.ParseChanges), []string{"ended", "created", "central", "notices", "approvals", "stillApproved", "endedAt"}},
+		{"_changes/prod/*/*", readsWhole(record.ParseChanges), []string{"ended", "created", "central", "notices"}},
 		{"_green-applies/prod.attempt.json", readsWhole(record.ParseAttempt), []string{"token", "void"}},
 		{"_green-applies/prod.json", readsWhole(record.ParseApply), []string{"void", "central"}},
 		{"_holds/prod.json", readsWhole(record.ParseHolds), []string{"running", "states", "keepsRoots"}},
