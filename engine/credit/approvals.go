@@ -107,7 +107,12 @@ func approvalsOf(m record.Merge, root record.RootChanges, c record.ResourceChang
 	if sharesPlan && hasOtherApprovers {
 		others = independent
 	}
-	return own.With(others...)
+	all := own.With(others...)
+	position := func(a record.UsedApproval) int {
+		return slices.IndexFunc(root.Approvals, func(used record.UsedApproval) bool { return used.Op == a.Op && used.Gate == a.Gate })
+	}
+	slices.SortStableFunc(all, func(a, b record.UsedApproval) int { return position(a) - position(b) }) // in the order of the record
+	return all
 }
 
 func relianceOf(m record.Merge, root record.RootChanges, c record.ResourceChange) reliance {
