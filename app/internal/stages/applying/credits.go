@@ -53,7 +53,8 @@ func approvedRoot(a *Apply, p *Pass, member string) record.RootChanges {
 		root.Approvals = approvalsOf(a, &a.Pass, member)
 	}
 	for _, m := range slices.Backward(a.Merges) {
-		if _, valid := a.mergeApprovers(m.Commit); valid && m.PR != nil && m.ApprovedSources[member] != "" {
+		names, _ := a.mergeApprovers(m.Commit)
+		if len(names) > 0 && m.PR != nil && m.ApprovedSources[member] != "" {
 			root.StillApproved = append(root.StillApproved, *m.PR)
 		}
 	}
