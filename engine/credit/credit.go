@@ -36,6 +36,8 @@ type Credit struct {
 	Fate      Fate
 	// At is when the root had applied. It is zero if the ledger does not say.
 	At time.Time
+	// Unsure reports that the root changed through an output, and that another merge may be the only cause.
+	Unsure bool
 	// Retries are the starts of the runs that followed an unfinished one.
 	Retries []time.Time
 }
@@ -119,6 +121,8 @@ func (c *Credit) addRun(m record.Merge, root record.RootChanges, started string)
 		}
 		return
 	}
+	alone := slices.ContainsFunc(changes, func(change record.ResourceChange) bool { return len(change.Pulls) <= 1 })
+	c.Unsure = !alone && !listsChanges(m, root.Root) && !slices.Contains(m.Changed, root.Root)
 	if c.Fate == Unfinished {
 		c.Retries = append(c.Retries, parseTime(started))
 	}

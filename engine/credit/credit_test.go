@@ -146,3 +146,15 @@ func TestTheActsSinceAMerge(t *testing.T) {
 		t.Errorf("got %v at %v, want %v", got, all.LaterOps(), want)
 	}
 }
+
+func TestAReaderOfTwoMergesMayHaveChangedForOne(t *testing.T) {
+	t.Parallel()
+	m := first
+	m.Readers = []string{"dns"}
+	for want, pulls := range map[bool][]int{false: {1}, true: {1, 2}} {
+		all := OfMerge(Facts{Merge: m, Runs: []record.Changes{ran(0, "app", record.OutcomeApplied, "", pulls...), ran(2, "dns", record.OutcomeApplied, "", pulls...)}})
+		if all.Of("dns").Unsure != want || all.Of("app").Unsure {
+			t.Errorf("from %v: got %+v", pulls, all)
+		}
+	}
+}

@@ -99,6 +99,20 @@ func (p *progress) changedReaders(m record.Merge, later rootstate.Renames) ([]st
 	}), err
 }
 
+// mayNotHaveChanged reports whether a root's applied merge is one of several that may have changed an output that it reads.
+// So is one whose records cannot be read.
+func (p *progress) mayNotHaveChanged(r Root) bool {
+	if len(r.Reads) == 0 || r.Applied.Pull == 0 || p.age(r.Applied.Commit) == len(p.view.IDs) {
+		return false
+	}
+	m, err := repository.ReadMerge(p.snap, p.prefix(), p.Settings.Name, r.Applied.Commit)
+	if err != nil || m == nil || slices.Contains(m.Changed, r.Name) {
+		return err != nil
+	}
+	runs, err := p.runsWith(m.Commit)
+	return err != nil || credit.OfMerge(credit.Facts{Merge: *m, Runs: runs}).Of(r.Name).Unsure
+}
+
 // runsWith returns the runs of a commit and of the later ones, up to the first complete apply.
 func (p *progress) runsWith(commit string) (all []record.Changes, _ error) {
 	for _, later := range slices.Backward(p.view.IDs[:p.age(commit)+1]) {
@@ -193,6 +207,7 @@ func (p *progress) roots() []Root {
 				r.Applied = m
 			}
 		}
+		r.Applied.Unsure = r.Applied.Unsure || p.mayNotHaveChanged(*r)
 		for _, upstream := range r.Needs {
 			r.Pending = append(r.Pending, pending[upstream]...)
 		}
