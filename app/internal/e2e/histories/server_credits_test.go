@@ -18,7 +18,8 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-// This file judges who is said to have written, merged and approved each change, and when it applied.
+// A creditJudge judges who is said to have written, merged and approved each change, and when it applied.
+type creditJudge struct{ *serverWorld }
 
 const (
 	miscredited rule = "untrue author, merger or approver"
@@ -75,7 +76,7 @@ func people(list string) []string {
 
 func pathOf(address string) string { return forgetest.Must(url.Parse(address)).RequestURI() }
 
-func (w *serverWorld) listedChanges() (all []listedChange) {
+func (w creditJudge) listedChanges() (all []listedChange) {
 	rows := forgetest.Must(csv.NewReader(strings.NewReader(w.server.get("/changes.csv"))).ReadAll())
 	for _, row := range rows[1:] {
 		cell := func(column string) string {
@@ -94,7 +95,7 @@ func (w *serverWorld) listedChanges() (all []listedChange) {
 }
 
 // credits judges a history that has ended. The ledger and the final notes keep all that they have said.
-func (w *serverWorld) credits() *fault {
+func (w creditJudge) credits() *fault {
 	if len(w.judge.unowned) > 0 { // a rewrite gives changes to the person who made it
 		return nil
 	}
@@ -115,7 +116,7 @@ func (w *serverWorld) credits() *fault {
 }
 
 // judgeChanges checks the rows of the CSV file that name a pull request.
-func (w *serverWorld) judgeChanges(p *serverPull, rows []listedChange) *fault {
+func (w creditJudge) judgeChanges(p *serverPull, rows []listedChange) *fault {
 	for _, c := range rows {
 		if !slices.Contains(c.authors, p.author) || c.merger != "" && p.merger != "" && people(c.merger)[0] != p.merger {
 			return &fault{miscredited, fmt.Sprintf("%s is listed as written by %v and merged by %s", c.resource(), c.authors, c.merger)}
@@ -155,7 +156,7 @@ func (j *serverJudge) whyNotApprover(who string, r *request, resource string) st
 
 // judgeMend checks that a fix which has let a failed change apply is listed, and that its approvers are named beside that
 // change.
-func (w *serverWorld) judgeMend(p *serverPull, rows []listedChange) *fault {
+func (w creditJudge) judgeMend(p *serverPull, rows []listedChange) *fault {
 	for _, i := range p.mends {
 		if !slices.Contains(w.judge.applied, i) {
 			continue
@@ -174,7 +175,7 @@ func (w *serverWorld) judgeMend(p *serverPull, rows []listedChange) *fault {
 }
 
 // judgeApprovers checks that the API and the note name the same approvers as the CSV file.
-func (w *serverWorld) judgeApprovers(p *serverPull, rows []listedChange, detail pullDetail) *fault {
+func (w creditJudge) judgeApprovers(p *serverPull, rows []listedChange, detail pullDetail) *fault {
 	for _, env := range detail.Envs {
 		var listed []string
 		for _, c := range rows {
@@ -197,7 +198,7 @@ func (w *serverWorld) judgeApprovers(p *serverPull, rows []listedChange, detail 
 	return nil
 }
 
-func (w *serverWorld) judgeMerger(p *serverPull, detail pullDetail) *fault {
+func (w creditJudge) judgeMerger(p *serverPull, detail pullDetail) *fault {
 	for _, match := range namedMerger.FindAllStringSubmatch(string(plainText(w.server.get(pathOf(detail.PageURL)))), -1) {
 		if p.merger != "" && people(match[1])[0] != p.merger {
 			return &fault{miscredited, fmt.Sprintf("%s merged it, and its page says %q", p.merger, match[0])}
@@ -207,7 +208,7 @@ func (w *serverWorld) judgeMerger(p *serverPull, detail pullDetail) *fault {
 }
 
 // judgeTimeline checks that the timeline has what people did to end the waits of a merge that applied last.
-func (w *serverWorld) judgeTimeline(p *serverPull, detail pullDetail) *fault {
+func (w creditJudge) judgeTimeline(p *serverPull, detail pullDetail) *fault {
 	j := w.judge
 	if j.tip().request != p.request || !slices.ContainsFunc(j.tip().inputs, func(i input) bool { return slices.Contains(p.inputs, i) }) {
 		return nil
@@ -236,7 +237,7 @@ func (w *serverWorld) judgeTimeline(p *serverPull, detail pullDetail) *fault {
 
 // judgeTime checks that the last merge is not said to have applied before its states were written, and that its page has
 // that time for each environment.
-func (w *serverWorld) judgeTime(p *serverPull, detail pullDetail) *fault {
+func (w creditJudge) judgeTime(p *serverPull, detail pullDetail) *fault {
 	page := w.server.get(pathOf(detail.PageURL))
 	for _, e := range detail.Timeline {
 		if !strings.HasPrefix(e.Text, "applied") {
@@ -258,7 +259,7 @@ func (w *serverWorld) judgeTime(p *serverPull, detail pullDetail) *fault {
 }
 
 // judgeRootPages checks that the page of a root names nobody beside a change whom the CSV file does not.
-func (w *serverWorld) judgeRootPages(rows []listedChange) *fault {
+func (w creditJudge) judgeRootPages(rows []listedChange) *fault {
 	for _, root := range w.listedRoots() {
 		if !slices.ContainsFunc(rows, func(c listedChange) bool { return c.root == root.Name }) {
 			continue

@@ -83,6 +83,9 @@ func (r *request) roots() (roots []string) {
 	if r.script != "" || slices.Contains(roots, firstTenant) || slices.Contains(roots, secondTenant) {
 		roots = append(roots, tenants...)
 	}
+	if len(inputsOf(upstreamRoot, r.mends)) > 0 { // the reader follows once its upstream has applied
+		roots = append(roots, readerRoot)
+	}
 	if slices.Contains(roots, readerRoot) {
 		roots = append(roots, upstreamRoot)
 	}

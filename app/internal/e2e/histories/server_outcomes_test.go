@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// This file judges what statuses and lists say has become of a merge.
+// An outcomeJudge judges what statuses and lists say has become of a merge.
+type outcomeJudge struct{ *serverWorld }
 
 const uselessStep rule = "step that cannot end the wait"
 
@@ -21,7 +22,7 @@ var (
 	asksForPeople = regexp.MustCompile(`waive it|denial waived|waits for (an |\d+ )?(approval|owner|a waiver)|needs an approval`)
 )
 
-func (w *serverWorld) judgeOutcome(p *serverPull) *fault {
+func (w outcomeJudge) judgeOutcome(p *serverPull) *fault {
 	for _, s := range w.statuses(p.Head(), planStatus) {
 		if awaitedApprovals.MatchString(s.Description) {
 			return &fault{untrue, fmt.Sprintf("it is merged, and %s says %q", s.Context, s.Description)}
@@ -39,7 +40,7 @@ func (w *serverWorld) judgeOutcome(p *serverPull) *fault {
 }
 
 // judgeUndone checks that no status counts a change that was reverted before it applied.
-func (w *serverWorld) judgeUndone(p *serverPull) *fault {
+func (w outcomeJudge) judgeUndone(p *serverPull) *fault {
 	j := w.judge
 	for _, i := range p.inputs {
 		env := w.envOf(i.root())
@@ -62,7 +63,7 @@ func (w *serverWorld) judgeUndone(p *serverPull) *fault {
 }
 
 // judgeDenial checks that nothing asks for an approval or a waiver of a change that nobody can waive.
-func (w *serverWorld) judgeDenial(p *serverPull) *fault {
+func (w outcomeJudge) judgeDenial(p *serverPull) *fault {
 	if !slices.ContainsFunc(w.judge.waiting(p.request), w.judge.isForbidden) {
 		return nil
 	}
@@ -90,7 +91,7 @@ func (j *serverJudge) isForbidden(i input) bool {
 }
 
 // judgeRootMerges checks that a root is listed only with the pull requests that can change it.
-func (w *serverWorld) judgeRootMerges(root listedRoot) *fault {
+func (w outcomeJudge) judgeRootMerges(root listedRoot) *fault {
 	for n, m := range append(root.Pending, root.Applied) {
 		i := slices.IndexFunc(w.pulls, func(p *serverPull) bool { return p.Number == m.Pull.Number })
 		if i < 0 || m.Unsure || len(w.judge.unowned) > 0 || !slices.Contains(serverRoots, root.Name) {

@@ -49,7 +49,7 @@ func (w *serverWorld) surfaces() *fault {
 		if f != nil || !p.merged || p.dropped {
 			continue
 		}
-		if f = cmp.Or(w.judgeListings(p, rows), w.judgeResult(p), w.judgeFailure(p), w.judgeOutcome(p)); f != nil {
+		if f = cmp.Or(w.judgeListings(p, rows), w.judgeResult(p), w.judgeFailure(p), (outcomeJudge{w}).judgeOutcome(p)); f != nil {
 			f.detail = p.name + ": " + f.detail
 		}
 	}
@@ -104,7 +104,7 @@ func (w *serverWorld) listedRoots() []listedRoot {
 func (w *serverWorld) judgeRoots(rows []listing) *fault {
 	j := w.judge
 	for _, root := range w.listedRoots() {
-		if f := w.judgeRootMerges(root); f != nil {
+		if f := (outcomeJudge{w}).judgeRootMerges(root); f != nil {
 			return f
 		}
 		// Skip the cases in which the states need not match the branch.

@@ -92,7 +92,7 @@ func (w *serverWorld) run() *fault {
 	if f := w.staysAsItIs(); f != nil {
 		return f
 	}
-	return w.credits()
+	return creditJudge{w}.credits()
 }
 
 // adopt pushes roots that are deployed already, with the declaration that chant init writes for them.
