@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/shortcode"
 )
 
 // Verb is what a command asks for.
@@ -44,6 +45,8 @@ type Command struct {
 	Digest digest.Digest
 	// Sources is the full hash that followed --sources, or "". Any other value leaves Digest zero.
 	Sources string
+	// Code is a short code, which stands for Op, Gate, Digest and Sources. They are then empty.
+	Code    string
 	Head    string // plan <sha>: 40 or 64 hex digits, lower case; else ""
 	Member  string // explain <member>; else ""
 	Project string // --member of a repair; else ""
@@ -203,6 +206,9 @@ func (c *Command) read(args []string) (why string) {
 		if positional, why = c.readPlan(args); why != "" {
 			return why
 		}
+		if len(positional) == 1 && c.Plan == "" {
+			return c.readCode(positional[0])
+		}
 		return c.readGate(positional)
 	case Revoke:
 		return c.readGate(args)
@@ -265,6 +271,18 @@ func (c *Command) readPlan(args []string) (rest []string, why string) {
 		c.Digest = digest.Digest{}
 	}
 	return rest, ""
+}
+
+func (c *Command) readCode(word string) (why string) {
+	if why := flagWhy(word); why != "" {
+		return why
+	}
+	code, ok := shortcode.Parse(word)
+	if !ok {
+		return quote(word) + " is not the code of a plan; copy the whole line from the note"
+	}
+	c.Code = code
+	return ""
 }
 
 func (c *Command) readGate(args []string) (why string) {

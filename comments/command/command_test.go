@@ -34,6 +34,7 @@ func TestEachFormOfTheGrammarIsRead(t *testing.T) {
 		"chant approve pr-12-net pr-apply-round-2 --plan " + full[5:]: {Verb: Approve, Op: "pr-12-net", Gate: "pr-apply-round-2",
 			Plan: full[5:], Digest: mustParse(t, full[5:])},
 		"Chant Approve --plan " + full:  {Verb: Approve, Plan: full, Digest: d},
+		"chant approve K7M2p9xq":        {Verb: Approve, Code: "k7m2p9xq"},
 		"chant revoke":                  {Verb: Revoke},
 		"chant revoke green-1 pr-apply": {Verb: Revoke, Op: "green-1", Gate: "pr-apply"},
 		"chant plan":                    {Verb: Plan},

@@ -66,6 +66,7 @@ func Help(app string) string {
 		first += " or " + Inline("@"+app)
 	}
 	return first + ", in plain text: not in a quote, list or code block.\n\n" + Fence("", strings.Join([]string{
+		"chant approve <code>                               approve the plan that the note shows with this code",
 		"chant approve [<op> <gate>] --plan <full digest>   approve exactly this plan",
 		"    [--sources <full hash>]                        on the same line: only with this code",
 		"chant waive <finding> --plan <digest>              waive one denial of a policy that you own",

@@ -149,27 +149,34 @@ func (in Input) toApprove(what string, o Offer) string {
 	}
 	then += in.ownMerges() + notCounted(in.Report, line)
 	if in.listsLine() {
-		return strings.TrimLeft(in.alsoApproved(line)+strings.TrimSpace(then)+"\n"+in.needsList(o.Comment()), "\n")
+		return strings.TrimLeft(in.alsoApproved(line)+strings.TrimSpace(then)+"\n"+in.needsList(o.shortest()), "\n")
 	}
 	who := in.whoMay(line)
 	if in.Ask.SignFlags != "" {
 		command := in.signed(o).Command()
 		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", command) + "\n" + who + then + "\n" + in.needsList(command)
 	}
-	how := "comment"
-	if in.Ask.Review && in.Report.Stage == report.Plan {
-		how = "first give an approving review, then comment"
-	}
-	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", o.Comment()) + "\n"
+	comment := "To approve " + what + ", " + in.howToPost() + ":\n\n" + toCopy(o) + "\n"
 	warning := in.alsoApproved(line)
-	rules := who + then + "\n" + in.needsList(o.Comment())
+	rules := who + then + "\n" + in.needsList(o.shortest())
 	switch {
 	case in.hasButtons():
-		return warning + in.reviewLink(line.Gate) + " " + what + ". " + rules + "\n" + foldedComment(comment)
+		return warning + in.reviewLink(line.Gate) + " " + what + ". " + rules + "\n" + in.foldedComment(comment)
 	case in.ByReview:
-		return warning + rules + "\n" + foldedComment(comment)
+		return warning + rules + "\n" + in.foldedComment(comment)
 	}
 	return warning + comment + rules
+}
+
+// howToPost says where an approve line counts. Under the review rule, a comment alone would be refused.
+func (in Input) howToPost() string {
+	switch {
+	case !in.Ask.Review || in.Report.Stage != report.Plan:
+		return "comment"
+	case in.ByReview: // a review without the line would approve every environment
+		return "submit an approving review with this text"
+	}
+	return "first give an approving review, then comment"
 }
 
 // whoMay says whose approval counts for an approve line.
@@ -233,7 +240,7 @@ const deadlock = "No one can approve: `approvers` was changed without an approva
 func (in Input) waiveRules(o Offer) (lines string) {
 	for _, n := range in.unmet() {
 		if in.Ask.Deadlock && n.Finding != "" && !n.Denied {
-			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", waiver(o.Comment(), n.Finding)) + "\n"
+			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", waiver(o.shortest(), n.Finding)) + "\n"
 		}
 	}
 	return lines

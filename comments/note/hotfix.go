@@ -54,13 +54,13 @@ func isHotfix(r report.Report, gate string) bool {
 // other merges in that plan.
 func (in Input) hotfixLine(h report.Hotfix, o Offer, others string) string {
 	text := others + in.alsoApproved(o.line)
-	line := o.Comment()
+	line := toCopy(o)
 	if h.Sign {
 		o.line.Env = in.Report.Env
 		o.line.Sign = true
-		line = o.Command()
+		line = Fence("", o.Command())
 	} else if in.hasButtons() {
 		text += in.reviewLink(h.Gate) + " the hotfix of " + Inline(h.Component) + ", or comment its line.\n\n"
 	}
-	return text + "Only " + Inline(h.Component) + ":\n\n" + Fence("", line) + "\n"
+	return text + "Only " + Inline(h.Component) + ":\n\n" + line + "\n"
 }

@@ -41,6 +41,7 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/shortcode"
 )
 
 // Input is everything a note shows.
@@ -52,6 +53,8 @@ type Input struct {
 	LogURL string    // log of the run; "" when there is none
 	// ReviewURL is the page with the buttons of an apply's gates. It is "" unless people can sign in there.
 	ReviewURL string
+	// Codes makes the short codes that stand for approve lines. Only a server has them.
+	Codes shortcode.Maker
 
 	// Progress replaces the report's verdict, as in "plan is running". Such a note asks for
 	// no approval, and its report may be empty but for the stage, environment and member.

@@ -15,6 +15,7 @@ import (
 // from an Offer, and shows the Highlights beside it, so that nobody approves unseen. The zero value offers nothing.
 type Offer struct {
 	line    report.Line
+	code    string // the short code, or ""
 	plan    report.Report
 	origins Origins
 }
@@ -51,13 +52,14 @@ func (in Input) waitingOffer() (asked, Offer) {
 
 // mainOffer returns the offer for the report's own plan.
 func (in Input) mainOffer() Offer {
-	return Offer{line: in.Report.Line(), plan: in.wholeReport(), origins: in.originsAt(in.Report.Gate)}
+	line := in.Report.Line()
+	return Offer{line: line, code: in.Codes.Of(in.Report.Env, line), plan: in.wholeReport(), origins: in.originsAt(in.Report.Gate)}
 }
 
 // offerAt returns the offer for a later gate or a hotfix.
 func (in Input) offerAt(line report.Line) Offer {
 	plan, _ := in.wholeAskedAt(line.Gate)
-	return Offer{line: line, plan: plan, origins: in.originsAt(line.Gate)}
+	return Offer{line: line, code: in.Codes.Of(in.Report.Env, line), plan: plan, origins: in.originsAt(line.Gate)}
 }
 
 func (a Asked) report() report.Report {
@@ -74,6 +76,29 @@ func (o Offer) Comment() string {
 		return ""
 	}
 	return o.line.Comment() + o.reason()
+}
+
+// shortest returns the comment that approves the plan, with its short code if it has one.
+func (o Offer) shortest() string {
+	if o.code == "" {
+		return o.Comment()
+	}
+	return "chant approve " + o.code + o.reason()
+}
+
+// toCopy returns a code block with the comments that approve some offers. If those have short codes, a folded block
+// with the full lines follows.
+func toCopy(offers ...Offer) string {
+	var short, full []string
+	for _, o := range offers {
+		short = append(short, o.shortest())
+		full = append(full, o.Comment())
+	}
+	block := Fence("", strings.Join(short, "\n"))
+	if slices.Equal(short, full) {
+		return block
+	}
+	return block + "\n<details><summary>In full</summary>\n\n" + Fence("", strings.Join(full, "\n")) + "\n</details>\n"
 }
 
 // Command returns the approve line as a shell command.

@@ -174,7 +174,7 @@ func (p Pull) approveBlock(budget int) string {
 	reviewed := slices.DeleteFunc(asking, func(at Place) bool { return !at.ByReview })
 	text := p.typedLines(typed)
 	if len(reviewed) > 0 {
-		title := "Approve by comment"
+		title := reviewed[0].foldTitle()
 		if len(p.affected()) > 1 {
 			title = "Approve one environment"
 		}
@@ -198,18 +198,17 @@ func (p Pull) approveBlock(budget int) string {
 func (p Pull) typedLines(places []Place) (text string) {
 	const perComment = 8
 	for some := range slices.Chunk(places, perComment) {
-		var lines []string
+		var offers []Offer
 		var who tally
 		how := "comment"
 		for _, at := range some {
-			offer := at.mainOffer()
-			lines = append(lines, offer.Comment())
+			offers = append(offers, at.mainOffer())
 			who.add(at.whoMay(at.Report.Line()), at.name())
-			if at.Ask.Review && !at.ByReview {
-				how = "first give an approving review, then comment"
+			if at.Ask.Review {
+				how = at.howToPost()
 			}
 		}
-		text += "To approve " + placeNames(some) + ", " + how + ":\n\n" + Fence("", strings.Join(lines, "\n")) + "\n"
+		text += "To approve " + placeNames(some) + ", " + how + ":\n\n" + toCopy(offers...) + "\n"
 		for _, words := range who.words {
 			if len(who.words) > 1 {
 				words = "For " + andList(who.names[words]) + ": " + words

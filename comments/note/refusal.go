@@ -23,6 +23,9 @@ const (
 	OtherSources      Kind = "other-sources"       // the current digest with another hash of sources
 	NoDigest          Kind = "no-digest"           // none, or a shortened one
 	Ambiguous         Kind = "ambiguous"           // the digest of more than one gate that waits
+	UnknownCode       Kind = "unknown-code"        // no plan that waits has the short code
+	AmbiguousCode     Kind = "ambiguous-code"      // several plans that wait have the short code
+	CodeWithoutServer Kind = "code-without-server" // a job cannot read a short code
 	NotOpen           Kind = "not-open"            // the command needs an open pull request
 	NothingWaits      Kind = "nothing-waits"       // no gate of that name waits, or nothing is to apply
 	NoSuchGate        Kind = "no-such-gate"        // a revocation names a gate that does not exist here
@@ -79,6 +82,7 @@ type Refused struct {
 	Given    digest.Digest // the digest the person named
 	Now      digest.Digest // the plan that waits
 	Sources  string        // hash of that plan's sources
+	Code     string        // that plan's short code, or ""
 	// Plan is shown beside the approve line that the reply offers. If it has no Document, the reply refers to the note
 	// instead.
 	Plan     *Asked
@@ -136,8 +140,8 @@ func Refusal(r Refused) string {
 	if next != "" {
 		b.WriteString("\n" + next + "\n")
 	}
-	if line := r.line(); line != "" {
-		b.WriteString("\n" + Fence("", line))
+	if block := r.toCopy(); block != "" {
+		b.WriteString("\n" + block)
 	}
 	return b.String()
 }
@@ -181,12 +185,15 @@ func (p Problem) bullet() string {
 	return s + "\n"
 }
 
-// line returns the command to copy, for the kinds whose next step is one.
-func (r Refused) line() string {
+// toCopy returns a block with the command to copy, for the kinds whose next step is one.
+func (r Refused) toCopy() string {
 	if r.Kind == ForkNeedsHead || r.Kind == OtherHead {
-		return "chant plan " + r.Head
+		return Fence("", "chant plan "+r.Head)
 	}
-	return r.offer().Comment()
+	if o := r.offer(); o.Comment() != "" {
+		return toCopy(o)
+	}
+	return ""
 }
 
 // offersLine reports whether the next step is to approve the plan that waits.
@@ -195,7 +202,7 @@ func (r Refused) offersLine() bool {
 		return false
 	}
 	switch r.Kind {
-	case OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, ClockAhead:
+	case AmbiguousCode, UnknownCode, OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, ClockAhead:
 		return !r.Now.IsZero()
 	case NoReview:
 		return !r.Now.IsZero() && !r.afterMerge()
@@ -211,6 +218,9 @@ func (r Refused) offer() Offer {
 	}
 	o := NewOffer(report.Line{Op: r.Op, Gate: r.Gate, Digest: r.Now, Sources: r.Sources}, *cmp.Or(r.Plan, &Asked{}))
 	o.origins.forge = r.Forge.Kind
+	if r.Kind != AmbiguousCode {
+		o.code = r.Code
+	}
 	return o
 }
 
@@ -271,10 +281,29 @@ func (r Refused) explain() (what, next string) {
 	case TargetMoved:
 		return "Stopped: the target moved during the apply. Changes already applied remain; " + now + ".", "Read the new plan, and if it is right, comment:"
 	}
+	if what, next := r.explainCode(); what != "" {
+		return what, next
+	}
 	if what, next := r.explainPerson(); what != "" {
 		return what, next
 	}
 	return r.explainSystem()
+}
+
+// explainCode is explain for the refusals of a short code.
+func (r Refused) explainCode() (what, next string) {
+	const unknown = "Not counted: no plan that waits here has this code."
+	switch {
+	case r.Kind == UnknownCode && r.Now.IsZero():
+		return unknown, Inline("chant explain") + " shows the current status."
+	case r.Kind == UnknownCode:
+		return unknown + " A code ends when its plan changes.", "If the current plan is right, comment:"
+	case r.Kind == AmbiguousCode:
+		return "Not counted: several plans have this code.", "Use the full line. For the first of them, comment:"
+	case r.Kind == CodeWithoutServer:
+		return "Not counted: only chant's server reads short codes.", "Copy the full line from the note."
+	}
+	return "", ""
 }
 
 // explainOvertaken is like explain, for a pull request that has been merged meanwhile. It keeps the reason, but replaces

@@ -3,6 +3,8 @@ package note
 import (
 	"net/url"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // GateURL returns the address at which a page of an apply shows one gate. It is a query, because a
@@ -45,7 +47,15 @@ func (in Input) atGate(name string) string {
 	return " at " + Inline(name)
 }
 
+// foldTitle is the title of a folded approve line.
+func (in Input) foldTitle() string {
+	if in.Ask.Review && in.Report.Stage == report.Plan {
+		return "Approve with a command"
+	}
+	return "Approve by comment"
+}
+
 // foldedComment folds a block that has an approve line.
-func foldedComment(block string) string {
-	return "<details><summary>Approve by comment</summary>\n\n" + block + "</details>\n\n"
+func (in Input) foldedComment(block string) string {
+	return "<details><summary>" + in.foldTitle() + "</summary>\n\n" + block + "</details>\n\n"
 }

@@ -172,7 +172,7 @@ func rootsBlock(in Input) string {
 		}
 		one := in
 		one.Ask.Excluded = in.excludedFor(rootsOf(gate))
-		line := Fence("", o.Comment())
+		line := toCopy(o)
 		if in.Ask.SignFlags != "" {
 			line = Fence("", in.signed(o).Command())
 		}
@@ -184,7 +184,7 @@ func rootsBlock(in Input) string {
 		line += "\n"
 		if in.hasButtons() {
 			b.WriteString(" " + in.reviewLink(gate.Gate))
-			line = foldedComment(line)
+			line = in.foldedComment(line)
 		}
 		if b.WriteString("\n\n" + line + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
 			b.WriteString(in.needs(one.Ask, needsOf(in.unmet(), rootsOf(gate))) + "\n\n")

@@ -138,6 +138,18 @@ func (p Pull) Pick(gates []Gate, a Approval) (int, Refusal) {
 	return i, ""
 }
 
+// NamesGate reports whether Pick found the gate that an approval is for, although it may have refused the approval.
+func (r Refusal) NamesGate() bool { return r == "" || r == Unenforced || r == NeedsSignature }
+
+// Differ reports whether some approve lines with one short code are not all for the same plan in the same environment.
+func Differ(lines []report.Line) bool {
+	return slices.ContainsFunc(lines, func(l report.Line) bool {
+		first := lines[0]
+		samePlan := digest.Same(l.Digest, first.Digest) && l.Sources == first.Sources
+		return !samePlan || l.Env != first.Env || l.Project != first.Project
+	})
+}
+
 func (p Pull) isOwn(op string) bool {
 	number, _, ofPull := project.PullOf(op)
 	return ofPull && number == p.Number

@@ -35,6 +35,13 @@ func (r Round) Line() Line { return Line{Op: r.Op, Gate: r.Gate, Digest: r.Diges
 // Line returns the approve line for the wave.
 func (w Wave) Line() Line { return Line{Op: w.Op, Gate: w.Gate, Digest: w.Digest, Sources: w.Sources} }
 
+// Names reports whether l, as typed in a command, is the line of an offer. l may lack the hash of the sources.
+func (l Line) Names(offer Line) bool {
+	sameGate := l.Op == offer.Op && l.Gate == offer.Gate
+	sameSources := l.Sources == "" || l.Sources == offer.Sources
+	return sameGate && sameSources && digest.Same(l.Digest, offer.Digest)
+}
+
 // Comment returns the approve line as it is written in a comment or a review. It is empty without a digest.
 func (l Line) Comment() string {
 	if l.Digest.IsZero() {

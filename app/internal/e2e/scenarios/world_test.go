@@ -203,10 +203,10 @@ func (w *world) noted(p *forgetest.Pull, env, text string) (body string) {
 	return body
 }
 
-// line returns the note's approve command for an op with the given prefix.
+// line returns the note's full approve command for an op with the given prefix.
 func (w *world) line(p *forgetest.Pull, env, op string) string {
 	w.t.Helper()
-	return regexp.MustCompile(`(?m)^chant approve .*`).FindString(w.noted(p, env, "\nchant approve "+op))
+	return regexp.MustCompile(`(?m)^chant approve .* --plan .*`).FindString(w.noted(p, env, "\nchant approve "+op))
 }
 
 func (w *world) status(p *forgetest.Pull, name, state, text string) {

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards"
-	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
@@ -21,7 +20,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges"
 )
 
 // approve records an approval of exactly the plan that the command names, or says why not.
@@ -30,21 +28,50 @@ func (q *request) approve(ctx context.Context) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	a, err := q.approveAmong(ctx, gates, "")
+	approve := q.approveByLine
+	if q.cmd.Code != "" {
+		approve = q.approveByCode
+	}
+	a, err := approve(ctx, gates)
 	if a.refused != nil {
 		a.refused.Overtaken = q.readAfterMerge()
 	}
 	return a, err
 }
 
-// approveAmong approves the one of some gates that the command names. ledgerNote, if any, is stored with the approval.
-func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote string) (answer, error) {
+func (q *request) approveByLine(ctx context.Context, gates []openGate) (answer, error) {
+	gates, err := q.orEarlierOffer(ctx, gates)
+	if err != nil {
+		return answer{}, err
+	}
+	return q.approveAmong(ctx, gates, "")
+}
+
+// line returns the parts of an approve line that the command has.
+func (q *request) line() report.Line {
+	return report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
+}
+
+// pick returns the index of the gate that the command names; see [reconcile.Pull.Pick].
+func (q *request) pick(gates []openGate) (int, reconcile.Refusal) {
 	facts := make([]reconcile.Gate, len(gates))
 	for i, g := range gates {
 		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed(), ByRoot: g.policy.Env.ByRoot}
 	}
-	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
-	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
+	return q.pull().Pick(facts, reconcile.Approval{Line: q.line(), Written: repository.CommentTime(q.comment)})
+}
+
+// refusedAt returns the details of a refusal that offers the approve line of a gate.
+func (q *request) refusedAt(g openGate) note.Refused {
+	return note.Refused{
+		Op: g.line.Op, Gate: g.line.Gate, Given: q.cmd.Digest, Now: g.line.Digest, Sources: g.line.Sources, RunURL: g.pageURL,
+		Code: q.Codes(q.client.Repo).Of(g.policy.Env.Name, g.line), Names: g.policy.Refuse, Forge: q.client.Repo.Instance, Central: g.policy.Env.Central,
+	}
+}
+
+// approveAmong approves the one of some gates that the command names. ledgerNote, if any, is stored with the approval.
+func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote string) (answer, error) {
+	i, why := q.pick(gates)
 	switch {
 	case why == reconcile.NothingWaits && len(q.duplicates) > 0:
 		return refusal(note.SeveralNotes, note.Refused{Names: q.duplicates}), nil
@@ -54,14 +81,10 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		return refusal(note.Kind(why), note.Refused{}), nil
 	}
 	g := gates[i]
-	namesGate := why == "" || why == reconcile.Unenforced || why == reconcile.NeedsSignature
-	if namesGate && !q.Job.Owns(g.policy.Env.Name, g.line.Project) {
+	if why.NamesGate() && !q.Job.Owns(g.policy.Env.Name, g.line.Project) {
 		return answer{elsewhere: true}, nil
 	}
-	offer := note.Refused{
-		Op: g.line.Op, Gate: g.line.Gate, Given: q.cmd.Digest, Now: g.line.Digest, Sources: g.line.Sources, RunURL: g.pageURL,
-		Names: g.policy.Refuse, Forge: q.client.Repo.Instance, Central: g.policy.Env.Central,
-	}
+	offer := q.refusedAt(g)
 	needs, err := q.findings(ctx, g)
 	g.needs = needs
 	if err != nil {
@@ -147,7 +170,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	_, several := errors.AsType[*repository.Refusal](err)
 	switch {
 	case errors.Is(err, approving.ErrNoReason):
-		offer.Detail = approving.ErrNoReason.Error()
+		offer.Detail = strings.TrimPrefix(approving.ErrNoReason.Error(), "not recorded: ")
 		return note.NotDone, nil
 	case isRevoked && revoked.ActedAt == "":
 		offer.Since, _ = revoked.RevokedBefore()
@@ -207,45 +230,4 @@ func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.
 		}
 	}
 	return note.UnknownPlan, nil
-}
-
-// acceptIfRecorded accepts a refused approval that is already on the ledger. The host may have crashed
-// before it could answer, and the gate may have changed since.
-func (q *request) acceptIfRecorded(ctx context.Context, a answer, err error) (answer, error) {
-	if err != nil || a.refused == nil || q.cmd.Digest.IsZero() || a.refused.Kind == note.LedgerUnusable || q.Job != nil {
-		return a, err
-	}
-	ops := []string{q.cmd.Op}
-	if q.cmd.Op == "" {
-		if err := q.locate(ctx); err != nil {
-			return a, err
-		}
-		for _, at := range q.places {
-			ops = append(ops, project.OpPull(q.change.Number, at.Project))
-		}
-	}
-	if found, err := q.recorded(ctx, q.client, q.comment, q.cmd, ops); err != nil || !found {
-		return a, err
-	}
-	return answer{rule: "approval recorded before", digest: q.cmd.Digest}, nil
-}
-
-// recorded reports whether the ledger already has a comment's approval or revocation. ops name the plans and applies to look
-// under.
-func (h Handler) recorded(ctx context.Context, client *repository.Client, c forges.Comment, cmd command.Command, ops []string) (bool, error) {
-	isLine := func(l gate.Record) bool {
-		if l.Origin != gate.OriginForge || l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {
-			return false
-		}
-		if cmd.Verb != command.Revoke {
-			return l.IsResolution() && l.Waives == cmd.Finding && digest.Same(l.PlanDigest, cmd.Digest)
-		}
-		return l.RevokedBy != "" && (cmd.Op == "" || cmd.Op == l.Op) && h.Job.Owns(l.Environment, project.ProjectOfOp(l.Op))
-	}
-	for _, op := range slices.DeleteFunc(ops, func(op string) bool { return !project.OfChange(op) }) {
-		if lines, err := gather.GateLines(ctx, client, project.ProjectOfOp(op), op); err != nil || slices.ContainsFunc(lines, isLine) {
-			return true, err
-		}
-	}
-	return false, nil
 }

@@ -41,10 +41,10 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 		return nil, err
 	}
 	then := current
-	// An approve command with --sources identifies both the changes and the code. Without that flag, or after the
+	// A short code, or a line with --sources, identifies both the changes and the sources. Without either, or after the
 	// merge, find the plan by the time of the comment, although that is from the forge's clock.
-	shortLine := q.comment.Ref.ID != 0 && q.cmd.Sources == ""
-	if q.readAfterMerge() || shortLine {
+	onlyDigest := q.comment.Ref.ID != 0 && q.cmd.Sources == "" && q.cmd.Code == ""
+	if q.readAfterMerge() || onlyDigest {
 		nextSecond := repository.CommentTime(q.comment).Add(time.Second)
 		then, err = q.Store.PlannedBefore(ctx, q.client.Repo, q.change.Number, q.branch, nextSecond)
 	}

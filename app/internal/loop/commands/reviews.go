@@ -60,7 +60,8 @@ func aboutApproval(text string, self engine.Actor) bool {
 // takeReview decides one review at every gate, and replies at most once.
 func (h Handler) takeReview(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, review forges.Review) error {
 	var replies []string
-	handled := map[hosting.Fact[publish.History]]publish.History{}
+	handled := map[hosting.Fact[publish.History]]*publish.History{}
+	var told []*publish.History
 	for _, v := range views {
 		fact := publish.HistoryFact(change.Number, v)
 		shown, err := fact.Load(ctx, h.Facts, client.Repo)
@@ -70,17 +71,20 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 		if slices.Contains(shown.Handled, review.ID) {
 			continue
 		}
-		reply, err := h.reviewAt(ctx, client, change, v, review, &shown)
+		a, err := h.reviewAt(ctx, client, change, v, review, &shown)
 		if rejected, ok := git.Forbidden(err); ok {
 			return errors.Join(err, h.reviewRejected(ctx, client, change.Number, review, rejected))
 		} else if err != nil {
 			return err
 		}
-		if reply != "" {
-			replies = append(replies, reply)
+		if a.reply != "" {
+			replies = append(replies, a.reply)
+		}
+		if a.refused != nil && a.refused.ByReview && shown.Doubt(v) != "" {
+			told = append(told, &shown)
 		}
 		shown.Handled = append(shown.Handled, review.ID)
-		handled[fact] = shown
+		handled[fact] = &shown
 	}
 	if len(replies) > 0 {
 		marker := fmt.Sprintf(repository.CommentMarker+"review:%d:%s -->", change.Number, review.ID)
@@ -88,8 +92,11 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 			return err
 		}
 	}
+	if err := h.tell(ctx, client, change.Number, review.Author, told); err != nil {
+		return err
+	}
 	for fact, shown := range handled {
-		if err := fact.Save(ctx, h.Facts, client.Repo, shown); err != nil {
+		if err := fact.Save(ctx, h.Facts, client.Repo, *shown); err != nil {
 			return err
 		}
 	}
@@ -97,6 +104,18 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 		return nil
 	}
 	return h.write().ResolveRetried(ctx, client, change.Number, rejectedReviewMarker(change.Number, review))
+}
+
+// tell lets a user's next review count for the plans that a reply has just shown.
+func (h Handler) tell(ctx context.Context, client *repository.Client, number int, user engine.Actor, histories []*publish.History) error {
+	if len(histories) == 0 {
+		return nil
+	}
+	given, err := h.write().ReviewsSoFar(ctx, client, number)
+	for _, shown := range histories {
+		shown.Tell(user.ID, given)
+	}
+	return err
 }
 
 func rejectedReviewMarker(number int, review forges.Review) string {
@@ -111,39 +130,57 @@ func (h Handler) reviewRejected(ctx context.Context, client *repository.Client, 
 }
 
 // reviewAt decides and audits a review at one gate, like a comment with the note's approve line.
-func (h Handler) reviewAt(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, review forges.Review, shown *publish.History) (reply string, err error) {
+func (h Handler) reviewAt(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, review forges.Review, shown *publish.History) (answer, error) {
 	lines, err := gather.GateLines(ctx, client, v.Plan.Project, v.Plan.Report.Op)
 	if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
 		return l.Environment == v.Plan.Env && (l.Note == repository.ReviewNote(review) || l.URL == review.URL)
 	}) {
-		return "", err
+		return answer{}, err
 	}
 	q := &request{
 		Handler: h, client: client, change: change, branch: change.BaseBranch, cmd: command.Command{Digest: v.Plan.Report.Digest},
 		comment: forges.Comment{Author: review.Author, URL: review.URL, CreatedAt: review.At},
 	}
 	reason := shown.Refuses(v, review)
-	a := refusalIn(v, reason)
+	var a answer
 	if reason == "" {
 		a, err = q.approveByReview(ctx, v, review)
-		if err != nil {
-			return "", err
-		}
+	} else {
+		a, err = q.refuseReview(ctx, v, reason)
+	}
+	if err != nil {
+		return answer{}, err
 	}
 	a.digest = v.Plan.Report.Digest
 	if v.Plan.NothingDue && reason == "" { // an empty plan needs no approval, so do not reply
 		a.reply = ""
 	} else if a.refused != nil && v.Note.Report.Approval.Status != report.Approved {
 		a.refused.Forge = client.Repo.Instance
-		a.refused.ByReview = change.State == engine.Open && shown.Doubt(v) == "" && isMistimed(a.refused.Kind)
+		a.refused.ByReview = change.State == engine.Open && shown.CountsAfterReply(v) && isMistimed(a.refused.Kind, shown.Doubt(v))
 		a.reply = note.ReviewRefusal(review.Author.Login, v.Plan.Env, *a.refused)
 	}
-	return a.reply, q.audit(ctx, "review approve", a)
+	return a, q.audit(ctx, "review approve", a)
 }
 
-// isMistimed reports whether a review was refused only for when it was given.
-func isMistimed(kind note.Kind) bool {
-	return kind == note.ReviewTooEarly || kind == note.ReviewOtherCommit || kind == note.ReviewRevoked
+// isMistimed reports whether a review was refused only because it may be meant for another plan, or has been revoked.
+func isMistimed(kind, doubt note.Kind) bool {
+	return slices.Contains([]note.Kind{note.ReviewTooEarly, note.ReviewOtherCommit, note.ReviewRevoked, doubt}, kind)
+}
+
+// refuseReview refuses a review that does not identify the view's plan. If the reviewer could not approve in any case,
+// it gives that reason instead, so that the reply does not ask for a second try.
+func (q *request) refuseReview(ctx context.Context, v pullview.View, kind note.Kind) (answer, error) {
+	if q.change.State != engine.Open {
+		return refusalIn(v, kind), nil
+	}
+	g := q.pullGate(v.Policy, v.Plan)
+	offer, err := q.offerGate(ctx, g, gateProgress{})
+	if code := offer.Refusal.Code; code == "" || code == gate.CodeNoReview {
+		return refusalIn(v, kind), err
+	}
+	details := q.refusedAt(g)
+	details.Names = offer.Refusal.Names
+	return refusal(replyTo(offer.Refusal), details), err
 }
 
 func (q *request) approveByReview(ctx context.Context, v pullview.View, review forges.Review) (answer, error) {
@@ -162,5 +199,7 @@ func (q *request) approveByReview(ctx context.Context, v pullview.View, review f
 // refusalIn returns a refusal that suggests the approve line of a view's plan.
 func refusalIn(v pullview.View, kind note.Kind) answer {
 	r := v.Plan.Report
-	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: v.Plan.Shown.Hash(), Plan: new(note.PlanOf(v.Note)), RunURL: v.Note.RunURL})
+	line := r.Line()
+	line.Sources = v.Plan.Shown.Hash()
+	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: line.Sources, Code: v.Note.Codes.Of(r.Env, line), Plan: new(note.PlanOf(v.Note)), RunURL: v.Note.RunURL})
 }

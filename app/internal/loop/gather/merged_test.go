@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
@@ -40,7 +41,7 @@ func TestAFailedApplySaysHowToRetry(t *testing.T) {
 			if strings.HasSuffix(description, "; "+hosting.RetryHint) != tt.hinted || utf8.RuneCountInString(description) > note.MaxDescription {
 				t.Errorf("status %q, want it hinted: %v", description, tt.hinted)
 			}
-			in := (Reader{Host: &hosting.Host{}}).RunView(engine.Repo{}, place{}, guards.Policy{}, run).Note
+			in := (Reader{Host: &hosting.Host{Stage: &stage.Stage{}}}).RunView(engine.Repo{}, place{}, guards.Policy{}, run).Note
 			if strings.Contains(in.Report.Message, hosting.RetryHint) != tt.hinted {
 				t.Errorf("note says %q, want it hinted: %v", in.Report.Message, tt.hinted)
 			}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying/runview"
@@ -15,7 +16,7 @@ import (
 
 func TestNotesAndRepliesShowAllThatTheyOffer(t *testing.T) {
 	t.Parallel()
-	r := Reader{Host: &hosting.Host{}}
+	r := Reader{Host: &hosting.Host{Stage: &stage.Stage{}}}
 	for _, kind := range offertest.Kinds {
 		w := offertest.At(t, kind)
 		at, run := place{Env: w.Policy.Env}, hosting.Run{Apply: w.Apply, Status: hosting.RunEnded}

@@ -118,6 +118,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy guards.P
 		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // if unknown, do not say that applyOnMerge is off
 		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: guards.PullSignFlags(policy)},
 	}
+	in.Codes = r.Codes(repo)
 	in.Ask.DeclaredIn = env.DeclaredIn
 	in.Ask.Central = env.Central
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it

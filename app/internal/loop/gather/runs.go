@@ -67,6 +67,7 @@ func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run
 	if retry != hosting.RetryHint {
 		v.Note.Then = "Once approved, " + retry + "."
 	}
+	v.Note.Codes = r.Codes(repo)
 	v.Note.ReviewURL = r.IfSignIn(repo, v.Note.RunURL)
 	v.Note.ApprovedBy = runview.ApproversByRoot(a)
 	v.Note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}

@@ -34,6 +34,8 @@ type History struct {
 	Handled []string `json:"handled"`
 	// Unlisted are the early reviews that only a webhook had announced.
 	Unlisted unread.List `json:"unlisted,omitempty"`
+	// Told are the accounts to which a reply has shown the plan in Showing. Their later reviews are for that plan.
+	Told []int64 `json:"told,omitempty"`
 }
 
 const (
@@ -65,6 +67,7 @@ func unplannedIn(views []pullview.View, except place) (names []string) {
 func (h *History) add(v pullview.View) (changed bool) {
 	if h.Showing != "" && (h.Showing != v.ReviewKey() || h.omits(v)) {
 		h.Showing = ""
+		h.Told = nil
 		changed = true
 	}
 	if named := story.Unapproved(v.Note.Report.Approval); !slices.Equal(named, h.Named) {
@@ -124,6 +127,11 @@ func (h *History) countsReview(v pullview.View) bool {
 	return v.ReviewKey() != "" && h.Doubt(v) == "" && v.Note.Ask.SignFlags == ""
 }
 
+// CountsAfterReply reports whether a user's review would approve the view's plan once a reply has shown it to them.
+func (h *History) CountsAfterReply(v pullview.View) bool {
+	return h.Showing == v.ReviewKey() && !h.omits(v) && v.Note.Ask.SignFlags == ""
+}
+
 // Refuses says why a review does not identify the view's plan, "" when it does.
 func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 	switch doubt := h.Doubt(v); {
@@ -131,7 +139,7 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 		return note.ReviewOtherCommit
 	case review.At.IsZero():
 		return note.ReviewUndated
-	case doubt != "":
+	case doubt != "" && !slices.Contains(h.Told, review.Author.ID):
 		return doubt
 	case h.Showing != v.ReviewKey():
 		return note.ReviewNoHistory
@@ -189,22 +197,14 @@ func (w Writer) afterNote(ctx context.Context, client *repository.Client, change
 	if err != nil || len(views) == 0 {
 		return err
 	}
-	announced, announcedErr := w.Unread(ctx, client.Repo)
-	reviews, err := repository.ApprovingReviews(ctx, client.Forge, client.Repo, change.Number)
-	if err := errors.Join(announcedErr, err); err != nil {
+	given, err := w.ReviewsSoFar(ctx, client, change.Number)
+	if err != nil {
 		return err
 	}
 	for _, v := range views {
 		h := v.history
-		for _, item := range announced.Where(func(i unread.Item) bool { return i.Kind == unread.Approval && i.Ref.Number == change.Number }) {
-			h.Unlisted = h.Unlisted.With(item)
-		}
 		h.Showing = v.ReviewKey()
-		for _, review := range reviews {
-			if !slices.Contains(h.Early, review.ID) {
-				h.Early = append(h.Early, review.ID)
-			}
-		}
+		h.addEarly(given)
 		err = errors.Join(err, HistoryFact(change.Number, v.View).Save(ctx, w.Facts, client.Repo, h))
 	}
 	return err
@@ -256,5 +256,6 @@ func (w Writer) forgetShown(ctx context.Context, repo engine.Repo, number int, v
 	}
 	clear(h.Digests)
 	h.Several = nil
+	h.Told = nil
 	return HistoryFact(number, v).Save(ctx, w.Facts, repo, h)
 }
