@@ -1,5 +1,7 @@
 package engine
 
+import "github.com/chant-bot/chant/engine/standin"
+
 // Inflow describes the outputs of other roots that a root receives.
 type Inflow struct {
 	// Outputs lists the received outputs. It omits those read from a remote state that is not known to belong to one of
@@ -23,6 +25,8 @@ type Received struct {
 	// Path is where the value goes in the root's variables.
 	Path    []string `json:"path,omitempty"`
 	Secrecy Secrecy  `json:"secrecy,omitempty"`
+	// StandIns are those of the [Output].
+	StandIns standin.Set `json:"-"`
 }
 
 // Secrecy says whether a value is a secret.

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Target is everything that a driver needs to plan or apply one step.
@@ -211,6 +212,8 @@ type Output struct {
 	// Repeats is an array of the sensitive strings from the root's state that the output contains although it is not marked
 	// sensitive. It may be absent.
 	Repeats digest.Value `json:"-"`
+	// StandIns are the made-up parts of a value that is not known yet.
+	StandIns standin.Set `json:"-"`
 }
 
 // Sink receives progress lines while a step runs, scrubbed of secrets.

@@ -39,3 +39,11 @@ type Overlay struct {
 	// Matches reports whether the evaluated arguments of a data source name the state.
 	Matches func(backend, workspace string, config digest.Value) bool
 }
+
+// StandInError says that a root cannot be previewed, because of where an unknown output goes.
+type StandInError struct {
+	// Reaches is that place, such as "a provisioner of aws_instance.web".
+	Reaches string
+}
+
+func (e *StandInError) Error() string { return "an unknown output reaches " + e.Reaches }

@@ -31,13 +31,13 @@ func (c change) attribute(path string) (a attribute) {
 	if i := slices.IndexFunc(c.values, func(v terraform.ValueEvidence) bool { return v.Path == path }); i >= 0 {
 		v := c.values[i]
 		a.path = path
-		a.after = value{v.After, v.Unknown}
+		a.after = value{known: v.After, unknown: v.Unknown}
 		a.sensitive = v.Sensitive
 		if v.Volatile {
 			a.before = withoutEmpty(v.Before)
 		}
 	}
-	return a.with(c.hashed[path])
+	return a.withTemplate(c.templates, path).with(c.hashed[path])
 }
 
 // withoutEmpty treats an object that had only volatile keys as not set.
@@ -161,8 +161,8 @@ func uncoveredOutput(approved []memberPlan, fresh memberPlan) string {
 func (p memberPlan) outputAttributes() (all []attribute) {
 	hashes := p.hashes()[address{resource: terraform.OutputsAddress}]
 	for _, o := range p.outputs() {
-		a := attribute{path: "output." + o.Path, before: o.Before, after: value{o.After, o.Unknown}, sensitive: o.Sensitive}
-		all = append(all, a.with(hashes[o.Path]))
+		a := attribute{path: "output." + o.Path, before: o.Before, after: value{known: o.After, unknown: o.Unknown}, sensitive: o.Sensitive}
+		all = append(all, a.withTemplate(p.templates[terraform.OutputsAddress], o.Path).with(hashes[o.Path]))
 	}
 	return all
 }

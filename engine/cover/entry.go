@@ -14,9 +14,10 @@ import (
 type change struct {
 	changeset.Entry
 
-	object string
-	values []terraform.ValueEvidence
-	hashed map[string]hashed // by path
+	object    string
+	values    []terraform.ValueEvidence
+	hashed    map[string]hashed // by path
+	templates map[string]value  // by path
 	// computed and stable are as in terraform.ResourceEvidence.
 	computed digest.Value
 	stable   string
@@ -36,7 +37,7 @@ func (p memberPlan) changes() map[address]change {
 	hashes := p.hashes()
 	for _, e := range p.Entries {
 		at := address{e.Address, e.Deposed}
-		all[at] = change{Entry: e, object: e.ID, hashed: hashes[at], hasEvidence: p.evidence != nil, attempted: p.attempted, created: p.created[e.Address]}
+		all[at] = change{Entry: e, object: e.ID, hashed: hashes[at], templates: p.templates[e.Address], hasEvidence: p.evidence != nil, attempted: p.attempted, created: p.created[e.Address]}
 	}
 	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
 		if c, found := all[address{r.Address, r.Deposed}]; found {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/chant-bot/chant/engine/standin"
 )
 
 // WithInputs returns a copy of a fresh plan with the hashes of the upstream outputs that each member has read, by
@@ -28,6 +30,13 @@ func (p memberPlan) input(name string) string {
 	return p.inputs[name]
 }
 
+// madeWith reports whether a plan was made with the planned value that an upstream output has in a later plan, or with
+// stand-ins for it.
+func (p memberPlan) madeWith(name string, now memberPlan) bool {
+	hash := p.overlay()[name]
+	return hash != "" && (hash == now.input(name) || p.bind(standin.Bindings{}, name, now))
+}
+
 // otherInputs names an upstream output whose current value differs from the planned value that the approved plans were
 // made with, or returns "". Equal changes prove nothing in that case, because the value may feed a provider or a
 // provisioner.
@@ -45,9 +54,10 @@ func otherInputs(then, now memberPlan, pending []memberPlan) string {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(bound)) {
-		hash := now.input(name)
 		switch {
-		case hash == "", slices.ContainsFunc(approved, func(p memberPlan) bool { return p.overlay()[name] == hash }):
+		case now.input(name) == "", slices.ContainsFunc(approved, func(p memberPlan) bool { return p.madeWith(name, now) }):
+		case then.preview().Reads[name] != nil:
+			return fmt.Sprintf("`%s` does not have the value that was previewed and that its approved apply produced", name)
 		case bound[name]:
 			return fmt.Sprintf("`%s` has another value than the approved plan was made with", name)
 		default:
@@ -63,9 +73,9 @@ func otherInputs(then, now memberPlan, pending []memberPlan) string {
 func showingInputs(approved, used []*Merge, now memberPlan) (more []*Merge) {
 	member := now.Member.Member
 	for _, m := range approved {
-		for name, hash := range m.plan(member).overlay() {
-			has := func(other *Merge) bool { return other.plan(member).overlay()[name] == hash }
-			if now.input(name) == hash && m.objection(member).Status == "" && !slices.ContainsFunc(slices.Concat(used, more), has) {
+		for name := range m.plan(member).overlay() {
+			has := func(other *Merge) bool { return other.plan(member).madeWith(name, now) }
+			if has(m) && m.objection(member).Status == "" && !slices.ContainsFunc(slices.Concat(used, more), has) {
 				more = append(more, m)
 			}
 		}

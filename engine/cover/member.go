@@ -34,7 +34,11 @@ func otherShownEffects(then, now memberPlan, pending []memberPlan) string {
 	if reason := newHole(then.Member, now.Member); reason != "" {
 		return reason
 	}
-	approved := append([]memberPlan{then}, pending...)
+	approved := []memberPlan{then.filledFor(now)}
+	for _, p := range pending {
+		approved = append(approved, p.filledFor(now))
+	}
+	now = now.withTemplates(nil)
 	return cmp.Or(uncoveredEntry(approved, now), uncoveredOutput(approved, now), uncoveredAction(approved, now))
 }
 

@@ -39,7 +39,7 @@ func (s Side) Hash() string {
 	if sources == "" || len(s.Evidence) == 0 {
 		return sources
 	}
-	text, err := json.Marshal(s.withoutComputed().Evidence)
+	text, err := json.Marshal(s.withoutComputed().withoutProduced().Evidence)
 	if err != nil {
 		return ""
 	}
@@ -72,6 +72,11 @@ func (s Side) hasOldHash(hash string) bool {
 	}
 	earlier := s.WithChangedInputs(nil)
 	return hash == earlier.Hash() || hash == earlier.withoutActions().Hash()
+}
+
+// withoutProduced leaves out values that depend on which approvals exist, and not on the plan.
+func (s Side) withoutProduced() Side {
+	return s.withEvidence(func(_ string, e *terraform.Evidence) { e.Produced = nil })
 }
 
 // withoutActions returns the evidence as earlier releases had it.
@@ -140,6 +145,8 @@ type memberPlan struct {
 	attempted bool
 	inputs    map[string]string
 	unhidden  *unhidden // nil if nothing is hidden
+	// templates are the values of a preview that contain stand-ins, by address and path; see withTemplates.
+	templates map[string]map[string]value
 }
 
 func (s Side) plan(member string) memberPlan {

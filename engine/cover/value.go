@@ -7,8 +7,12 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// value is a planned value. unknown has the same shape, down to true at each unknown leaf.
-type value struct{ known, unknown digest.Value }
+// value is a planned value. unknown has the same shape, down to true at each unknown leaf. In a preview, filled marks
+// in the same way the leaves that were shown as unknown, including those that now have a value in place of a stand-in.
+type value struct{ known, unknown, filled digest.Value }
+
+// open counts the leaves that were not shown. They decide an element's place in a set.
+func (v value) open() int { return max(countUnknown(v.unknown), countUnknown(v.filled)) }
 
 func (v value) isUnknown() bool {
 	is, _ := v.unknown.Bool()
@@ -34,10 +38,10 @@ func (v value) part(key string) value {
 	if i, err := strconv.Atoi(key); err == nil && v.known.Kind() == digest.Array {
 		return v.at(i)
 	}
-	return value{v.known.Get(key), v.unknown.Get(key)}
+	return value{v.known.Get(key), v.unknown.Get(key), v.filled.Get(key)}
 }
 
-func (v value) at(i int) value { return value{v.known.At(i), v.unknown.At(i)} }
+func (v value) at(i int) value { return value{v.known.At(i), v.unknown.At(i), v.filled.At(i)} }
 
 // keysWith lists the keys or indexes that either value has.
 func (v value) keysWith(other value) []string {
@@ -77,7 +81,7 @@ func (v value) covers(now value) bool {
 	switch {
 	case v.isUnknown():
 		return true
-	case countUnknown(v.unknown) == 0:
+	case v.open() == 0, countUnknown(v.unknown) == 0 && !v.hasParts():
 		return countUnknown(now.unknown) == 0 && equalOrNull(v.known, now.known)
 	case !v.sameShape(now):
 		return false
@@ -93,7 +97,7 @@ func (v value) covers(now value) bool {
 // only what a set can do: an element moves when its unknown parts become known, and the other
 // elements stay in order.
 func (v value) coversAsSet(now value) bool {
-	if countUnknown(now.unknown) >= countUnknown(v.unknown) || !mayBeSet(now) {
+	if countUnknown(now.unknown) >= v.open() || !mayBeSet(now) {
 		return false
 	}
 	taken := make([]bool, now.known.Len())
@@ -101,7 +105,7 @@ func (v value) coversAsSet(now value) bool {
 	var open []value
 	for i := range v.known.Len() {
 		element := v.at(i)
-		if countUnknown(element.unknown) > 0 {
+		if element.open() > 0 {
 			open = append(open, element)
 			continue
 		}

@@ -21,6 +21,9 @@ type States struct {
 	Missed map[string][]string `json:"missed,omitempty"`
 	// Steps has what the members without a state have run since all roots last applied.
 	Steps map[string]StepRuns `json:"steps,omitempty"`
+	// Outputs has, for each root with dependents, a hash of the last value that an apply gave each of its outputs, by
+	// component.output. Hidden outputs are left out.
+	Outputs map[string]map[string]string `json:"outputs,omitempty"`
 }
 
 // StepRuns are the commits whose files say what a step without a state has deployed.

@@ -21,6 +21,8 @@ type StateUse struct {
 	Planned, Started, Done bool
 	// Stateless reports a saved plan without a state, such as that of a Kubernetes step.
 	Stateless bool
+	// Outputs are the entries for record.States.Outputs that the apply has changed.
+	Outputs map[string]string
 }
 
 // recordStates records the state of each root that the apply reached.
@@ -38,6 +40,9 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 		}
 		if own(use.Root) && use.Stateless && use.RemovedAt == "" {
 			e.recordStep(use, a.Commit)
+		}
+		if own(use.Root) {
+			e.recordOutputs(use)
 		}
 		switch {
 		case !own(use.Root):
@@ -58,9 +63,25 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 		return
 	}
 	e.States.Steps = nil
+	maps.DeleteFunc(e.States.Outputs, func(root string, _ map[string]string) bool { return !slices.Contains(a.Roots, root) })
 	maps.DeleteFunc(roots, func(root string, s record.State) bool { return s.Resources == 0 || !slices.Contains(a.Roots, root) })
 	for root, s := range roots {
 		s.Started = ""
 		roots[root] = s
 	}
+}
+
+func (e *Env) recordOutputs(use StateUse) {
+	if len(use.Outputs) == 0 {
+		return
+	}
+	all := map[string]map[string]string{use.Root: {}}
+	maps.Copy(all[use.Root], e.States.Outputs[use.Root])
+	maps.Copy(all[use.Root], use.Outputs)
+	for root, hashes := range e.States.Outputs {
+		if root != use.Root {
+			all[root] = hashes
+		}
+	}
+	e.States.Outputs = all
 }

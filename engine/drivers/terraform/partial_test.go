@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/planner"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/remotestate"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
@@ -50,6 +51,7 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		}
 		reader := (&workdir.Workdir{TF: &sandbox.Runner{}, Remotes: remotestate.NewReader(nil)}).PlanReader(t.Context(), p.Target, planner.Plan{JSON: plan, Secrets: secrets.InPlan(plan)})
 		reader.Binder.Config = func() *origins.Config { return nil }
+		reader.Modules = func() rootconfig.Modules { return nil }
 		alone, err := reader.Describe(p, plan, nil)
 		if err != nil {
 			t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/policy"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/review"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
@@ -30,6 +31,9 @@ func WithTextPlans(ctx context.Context, f TextPlanFunc) context.Context {
 // Plan runs init, plan and show. The saved plan is first copied to where the root's code cannot change it, so
 // the plan that is shown is the one that is hashed.
 func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+	if err := review.CheckStandInsEnter(t); err != nil {
+		return engine.Planned{}, err
+	}
 	t.PlanOnly = t.PlanOnly || len(t.Overlays) > 0
 	p, err := d.planIn(ctx, t, t.PlanOnly, sink)
 	if errors.Is(err, sandbox.ErrShowsPath) {

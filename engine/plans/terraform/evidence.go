@@ -20,6 +20,11 @@ type Evidence struct {
 	Actions []ActionEvidence `json:"actions,omitempty"`
 	// Overlay has a hash of each upstream output that the plan took from the upstream's plan, by component.output.
 	Overlay map[string]string `json:"overlay,omitempty"`
+	// Preview is set if some of those outputs had stand-ins.
+	Preview *Preview `json:"preview,omitempty"`
+	// Produced has, for a plan that follows an approved preview, the real values of those outputs by component.output. It
+	// is not part of the sources' hash.
+	Produced map[string]digest.Value `json:"produced,omitempty"`
 	// Hashed has the hashes of hidden values, for a root that reads a secret output. Key is the [Key.ID] of the key for
 	// those hashes, and for the keyed ones in Inputs.
 	Hashed []HashedValue `json:"hashed,omitempty"`
@@ -69,6 +74,9 @@ func hashOf(text string) string { return fmt.Sprintf("%s%x", HashPrefix, sha256.
 
 // ObjectHash identifies the object with an ID at an address, without showing the ID.
 func ObjectHash(address, id string) string { return hashOf(address + " " + id) }
+
+// OutputHash identifies the value of an output that is not secret.
+func OutputHash(value digest.Value) string { return hashOf(value.String()) }
 
 // EvidenceOf reads the evidence of a plan, after Volatile. shown is the same plan with the marks
 // that Hide or HideWhere added.
@@ -168,16 +176,19 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 	if e == nil {
 		return nil
 	}
+	maskValue := func(key string, v digest.Value) digest.Value { return masked(key, replace(v, hashOf), secret) }
 	mask := func(values []ValueEvidence) []ValueEvidence {
 		values = slices.Clone(values)
 		for i, v := range values {
-			values[i].Before, values[i].After = masked(v.Path, replace(v.Before, hashOf), secret), masked(v.Path, replace(v.After, hashOf), secret)
+			values[i].Before = maskValue(v.Path, v.Before)
+			values[i].After = maskValue(v.Path, v.After)
 		}
 		return values
 	}
 	out := &Evidence{
 		Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections, Overlay: e.Overlay,
 		Hashed: e.Hashed, Key: e.Key, Inputs: e.Inputs, AtGate: e.AtGate,
+		Preview: e.Preview.masked(maskValue), Produced: maskEach(e.Produced, maskValue),
 	}
 	for _, r := range e.Resources {
 		r.Values = mask(r.Values)

@@ -30,6 +30,8 @@ type Stored struct {
 	// Created has, by address, the [ObjectHash] of each object that the apply created. It is set once the plan has
 	// applied.
 	Created map[string]string `json:"created,omitempty"`
+	// Outputs has the [OutputHash] of each output that the apply changed, except hidden ones. It is set with Created.
+	Outputs map[string]string `json:"outputs,omitempty"`
 
 	// Workspaces are the Terraform workspaces of the root's backend, if the caller asked for them.
 	Workspaces []string `json:"-"`

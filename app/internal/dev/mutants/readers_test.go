@@ -59,4 +59,17 @@ var readers = []mutant{
 		new:     "v, _, err := ex.asker().approvedAt(ctx, snap, g, p.Set); v.Open = true; approved := p.Set.Side()",
 		killers: "./app/internal/e2e/soundness", run: "TestAReaderOfARevokedRoundWaits",
 	},
+	{
+		name: "preview: a stand-in matches any value", function: "filledFor",
+		old: "return p.withTemplates(b)", new: "return p", killers: "./engine/cover",
+	},
+	{
+		name: "preview: an output that was changed by hand counts", function: "addProduced",
+		old: "(willApply || hashes[output] == terraform.OutputHash(value))", new: `(willApply || hashes[output] != terraform.OutputHash(value)+"-")`,
+		killers: "./app/internal/e2e/scenarios", run: "TestAPreviewOutlastsAFreezeButNotAChangeByHand",
+	},
+	{
+		name: "hotfix: it exempts a later merge", function: "exempts",
+		old: "editedSince ||", new: "editedSince &&", killers: "./engine/rootstate",
+	},
 }

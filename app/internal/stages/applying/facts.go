@@ -153,6 +153,9 @@ func stateUses(a *Apply) []rootstate.StateUse {
 				Root: name, RemovedAt: m.RemovedAt, Planned: m.Error+m.Planned.File != "", Started: ran.Started > 0, Done: ran.Status == run.Applied || nothing[name],
 				Stateless: m.Planned.File != "" && m.Planned.Stored == nil,
 			}
+			if a.hasDependents(name) {
+				use.Outputs = producedBy(m)
+			}
 			if stored := m.Planned.Stored; stored != nil {
 				use.Read = true
 				use.Resources = stored.After

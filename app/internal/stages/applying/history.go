@@ -83,7 +83,11 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	if err != nil {
 		return err
 	}
-	return readQuorum(ctx, a, rn.asker().approvals(), snap, rn.approved)
+	if err := readQuorum(ctx, a, rn.asker().approvals(), snap, rn.approved); err != nil || a.Set == nil {
+		return err
+	}
+	addProduced(a, a.Set, a.sidesOf(rn.approved))
+	return nil
 }
 
 // tracePast finds what holds each root back: an earlier environment that has yet to apply, a revoked approval, or a

@@ -98,6 +98,19 @@ func readsWithin(m *planning.PlannedMember, r run.InputRead) bool {
 	return slices.ContainsFunc(m.Within, func(x run.InputRead) bool { return x.From == r.From && x.Output == r.Output })
 }
 
+// withoutPreviewed leaves out the outputs for which a root was previewed with stand-ins. They were expected to change,
+// and package cover compares their values.
+func (a *Apply) withoutPreviewed(moved map[string][]run.InputRead) map[string][]run.InputRead {
+	rest := map[string][]run.InputRead{}
+	for name, reads := range moved {
+		rest[name] = slices.DeleteFunc(slices.Clone(reads), func(r run.InputRead) bool {
+			previews := func(m *planning.PlannedMember) bool { return m != nil && planning.IsPreviewedWith(m, r.From, r.Output) }
+			return slices.ContainsFunc(a.plansOf(name), previews)
+		})
+	}
+	return rest
+}
+
 // uncoverMoved withdraws the approval of each root that reads an output which has changed.
 func uncoverMoved(r cover.Report, moved map[string][]run.InputRead) cover.Report {
 	for i, v := range r.Members {

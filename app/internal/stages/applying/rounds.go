@@ -131,7 +131,7 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 		return nil, err
 	}
 	if !a.byComponents() || len(roundGate(a, ready[0])) > 0 {
-		covered = uncoverMoved(covered, a.moved(set))
+		covered = uncoverMoved(covered, a.withoutPreviewed(a.moved(set)))
 		covered = uncoverReshaped(a, covered, set)
 	}
 	opened, err = ex.coverByRounds(ctx, snap, set, covered, opened)
@@ -216,12 +216,14 @@ func (ex *execution) covered(ctx context.Context, snap *ledger.Snapshot, set *pl
 		if side.Doc == nil {
 			side.Doc = &changeset.Document{} // nothing is approved
 		}
+		addProduced(a, set, []cover.Side{side})
 		return cover.ByApproved(side, set.Side(), set.NotRun()), under, nil
 	}
 	merges, err := ex.asker().approvals().Plans(ctx, snap, a.Set.Side())
 	if err != nil {
 		return cover.Report{}, nil, err
 	}
+	addProduced(a, set, a.sidesOf(merges))
 	return a.cover(merges, set), nil, nil
 }
 

@@ -214,8 +214,8 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			if !end.NoChanges || end.outputs != nil {
 				ex.Outputs.Applied(t.Ref, end.outputs)
 			}
-			if len(end.created) > 0 && t.Set.Members[name].Planned.Stored != nil {
-				t.Set.Members[name].Planned.Stored.Created = end.created
+			if len(end.created)+len(end.outputs) > 0 && t.Set != nil {
+				end.addTo(t.Set.Members[name].Planned)
 			}
 			t.noteMoves(end.outputs)
 			if g := t.group(); g != nil {

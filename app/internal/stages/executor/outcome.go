@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -147,4 +148,23 @@ func groupEnd(o engine.GroupOutcome, m engine.MemberOutcome) run.Outcome {
 		why = "its group stopped before it started"
 	}
 	return run.Outcome{Error: why}
+}
+
+// addTo stores with a root's plan which objects and outputs its apply has made.
+func (e stepEnd) addTo(p engine.Planned) {
+	if p.Stored == nil {
+		return
+	}
+	p.Stored.Created = e.created
+	if p.Evidence == nil || e.Error != "" {
+		return
+	}
+	p.Stored.Outputs = map[string]string{}
+	for _, planned := range p.Evidence.Outputs {
+		output, exists := e.outputs[planned.Path]
+		hidden := planned.Sensitive || output.Sensitive || !output.Repeats.IsAbsent()
+		if exists && !hidden {
+			p.Stored.Outputs[planned.Path] = terraform.OutputHash(output.Value)
+		}
+	}
 }

@@ -3,6 +3,7 @@ package planning
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/engine/standin"
 )
 
 // IsOverlaid reports whether a member was planned with the future outputs of upstreams that have yet to apply. It has
@@ -57,17 +59,6 @@ func (c outputChanges) readsOf(m *member) []project.Read {
 	})
 }
 
-// planned returns the new outputs of each step that has some.
-func (c outputChanges) planned() map[stepref.ID]upstream.Outputs {
-	all := map[stepref.ID]upstream.Outputs{}
-	for component := range c.moves {
-		for _, m := range c.members[component] {
-			all[m.ID()] = m.planned.Planned.Outputs
-		}
-	}
-	return all
-}
-
 // changing returns the outputs of a member's plan that a read depends on.
 func (c outputChanges) changing(from *member, read project.Read) (names []string) {
 	if len(c.moves[read.Component]) == 0 {
@@ -84,7 +75,7 @@ func (c outputChanges) changing(from *member, read project.Read) (names []string
 
 // whyUnknown returns why the new value of an output cannot be passed to its reader, or "". matched reports whether the
 // read is known to refer to a root's state.
-func (c outputChanges) whyUnknown(read project.Read, matched func(root string) bool) string {
+func (c outputChanges) whyUnknown(read project.Read, future futureOutputs, matched func(root string) bool) string {
 	changes := false
 	for _, from := range c.members[read.Component] {
 		if len(from.planned.Unknown) > 0 {
@@ -92,8 +83,8 @@ func (c outputChanges) whyUnknown(read project.Read, matched func(root string) b
 		}
 		for _, name := range c.changing(from, read) {
 			changes = true
-			if why := whyHidden(from, name); why != "" {
-				return upstream.InputName(read.Component, name) + why
+			if _, usable := future[from.ID()][name]; !usable {
+				return upstream.InputName(read.Component, name) + whyHidden(from, name)
 			}
 			if !matched(from.name) {
 				return "chant cannot tell which state " + read.State + " reads"
@@ -106,39 +97,30 @@ func (c outputChanges) whyUnknown(read project.Read, matched func(root string) b
 	return ""
 }
 
-// whyHidden returns the end of a sentence that says why the new value of an output cannot be used, or "" if it can.
+const knownAfterApply = " is known only after apply"
+
+// whyHidden returns the end of a sentence that says why the new value of an output cannot be used.
 func whyHidden(from *member, output string) string {
-	plan := from.planned.Planned
-	if _, known := plan.Outputs[output]; known {
-		return ""
-	}
-	for _, o := range plan.Details.Outputs {
+	for _, o := range from.planned.Planned.Details.Outputs {
 		switch {
 		case o.Name != output:
-		case o.Unknown:
-			return " is known only after apply"
 		case o.Sensitive:
 			return " is sensitive"
+		case o.Unknown:
+			return knownAfterApply
 		}
 	}
 	return " contains a secret, or has no known type"
 }
 
 // overlayAll plans the readers of remote states again, with the outputs that their upstreams will have, where those are
-// known. It returns the members that got such a plan.
+// known or can have stand-ins. It returns the members that got such a plan.
 func (p *planner) overlayAll(ctx context.Context, members []*member, c outputChanges) []*member {
 	readers := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !p.readsChangedState(m, c) })
 	if len(readers) == 0 {
 		return nil
 	}
-	planned := c.planned()
-	future := &planner{Session: p.Session, outputs: p.outputs.with(planned), current: p.current}
-	parallel.Each(p.Parallel(), readers, func(m *member) {
-		m.waitReason = cmp.Or(p.whyWaits(m, c), future.whyNotApprovable(ctx, m, c.readsOf(m)))
-		if m.waitReason == "" {
-			future.planOverlaid(ctx, m, c.readsOf(m), p.overlaysOf(ctx, m.name, planned))
-		}
-	})
+	parallel.Each(p.Parallel(), readers, func(m *member) { p.overlay(ctx, m, c) })
 	return slices.DeleteFunc(readers, func(m *member) bool { return !IsOverlaid(m.planned) })
 }
 
@@ -155,10 +137,10 @@ func (p *planner) readsChangedState(m *member, c outputChanges) bool {
 	return len(reads) > 0 && !slices.ContainsFunc(reads, func(r project.Read) bool { return r.State == "" })
 }
 
-func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
+func (p *planner) whyWaits(m *member, c outputChanges, future futureOutputs) (why string) {
 	s := p.Scope
 	for _, read := range c.readsOf(m) {
-		why = cmp.Or(why, c.whyUnknown(read, func(root string) bool {
+		why = cmp.Or(why, c.whyUnknown(read, future, func(root string) bool {
 			byRemoteState := slices.ContainsFunc(s.StateMatches[m.name], func(match scoping.StateMatch) bool { return match.Address == read.State && match.Root == root })
 			byDependency := slices.ContainsFunc(s.UnitLinks[m.name], func(link scoping.UnitLink) bool { return link.Address == read.State && link.Root == root })
 			return byRemoteState || byDependency
@@ -169,8 +151,8 @@ func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
 
 // whyNotApprovable returns why an approval could not be tied to the new value of a read, or "". The approval stores a hash of
 // the value, and the ledger must not have the hash of a secret.
-func (p *planner) whyNotApprovable(ctx context.Context, m *member, reads []project.Read) string {
-	u := p.outputs.forStep(ctx, m.Ref)
+func whyNotApprovable(ctx context.Context, future *Outputs, m *member, reads []project.Read) string {
+	u := future.forStep(ctx, m.Ref)
 	for _, read := range reads {
 		if u.Errs[read.Component] != nil {
 			return "the outputs of " + read.Component + " cannot be read"
@@ -183,7 +165,7 @@ func (p *planner) whyNotApprovable(ctx context.Context, m *member, reads []proje
 }
 
 // overlaysOf returns the new outputs of each state that a root reads with terraform_remote_state.
-func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepref.ID]upstream.Outputs) (overlays []engine.Overlay) {
+func (p *planner) overlaysOf(ctx context.Context, root string, planned futureOutputs) (overlays []engine.Overlay) {
 	s := p.Scope
 	blocks := map[string]map[string]bool{} // by upstream root
 	for _, match := range s.StateMatches[root] {
@@ -208,44 +190,87 @@ func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepr
 	return overlays
 }
 
-// planOverlaid plans a member again with the future outputs of its upstreams. If Terraform rejects that plan, the
-// member is later left until the apply, because it may need a resource that an upstream has yet to create.
-func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.Read, overlays []engine.Overlay) {
-	var names []string
-	for _, read := range reads {
-		names = append(names, upstream.InputName(read.Component, read.Output))
+// overlay plans a reader again with the future outputs of its upstreams. If Terraform rejects that plan, the reader is
+// later left until the apply, because it may need a resource that an upstream has yet to create.
+func (p *planner) overlay(ctx context.Context, m *member, c outputChanges) {
+	reads := c.readsOf(m)
+	future := p.futureFor(ctx, c, reads, standin.Shown)
+	m.waitReason = cmp.Or(p.whyWaits(m, c, future), whyNotApprovable(ctx, p.outputs.with(future), m, reads))
+	if m.waitReason != "" {
+		return
 	}
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	p.Progress(fmt.Sprintf("planning %s with the new value of %s", m.name, strings.Join(names, ", ")))
-	p.in.trees.remove(m.name)
-	defer p.in.trees.remove(m.name)
-
-	session := *p.Session
-	session.in.planOnly = true
-	again := newMember(m.Ref)
-	again.overlays = overlays
-	err := (&planner{Session: &session, outputs: p.outputs, current: p.current}).planStep(ctx, again)
+	p.Progress(fmt.Sprintf("planning %s with the new value of %s", m.name, strings.Join(namesOf(reads), ", ")))
+	unknown := c.unknownOutputs(reads, future)
+	again, err := p.planOverlaid(ctx, m, c, future)
+	noPreview, refused := errors.AsType[*engine.StandInError](err)
 	switch {
-	case again.rejected:
+	case refused:
+		m.waitReason = unknown + ", and reaches " + noPreview.Reaches
+	case again.rejected && !c.readsRemoved(reads, p.Words(ctx, err)):
+		m.waitReason = unknown
 		m.overlayErr = p.Words(ctx, err)
 	case err != nil:
 		m.rejected = false
 		m.planned = again.planned
 		p.fail(ctx, m, err)
-	case again.planned.Planned.Evidence != nil: // nil if an input is missing, or the unit is excluded
-		bindOverlay(again.planned, names)
+	case again.planned.Planned.Evidence == nil: // an input is missing, or the unit is excluded
+	case unknown != "" && !p.isFaithful(ctx, again, c):
+		m.waitReason = unknown + ", and the root computes other values from it"
+	default:
 		m.rejected = false
 		m.planned = again.planned
 		m.part = again.part
 	}
 }
 
+// isFaithful reports whether a preview stays the same with other stand-ins.
+func (p *planner) isFaithful(ctx context.Context, preview *member, c outputChanges) bool {
+	if preview.planned.Planned.Evidence.Preview == nil { // the driver cannot tell where the stand-ins went
+		return false
+	}
+	control, err := p.planOverlaid(ctx, preview, c, p.futureFor(ctx, c, c.readsOf(preview), standin.Control))
+	return err == nil && p.samePreviews(preview, control)
+}
+
+func namesOf(reads []project.Read) (names []string) {
+	for _, read := range reads {
+		names = append(names, upstream.InputName(read.Component, read.Output))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// planOverlaid returns a new plan of a member, made with some future outputs.
+func (p *planner) planOverlaid(ctx context.Context, m *member, c outputChanges, future futureOutputs) (*member, error) {
+	p.in.trees.remove(m.name)
+	defer p.in.trees.remove(m.name)
+
+	session := *p.Session
+	session.in.planOnly = true
+	outputs := p.outputs.with(future)
+	again := newMember(m.Ref)
+	again.overlays = p.overlaysOf(ctx, m.name, future)
+	err := (&planner{Session: &session, outputs: outputs, current: p.current}).planStep(ctx, again)
+	if err == nil && again.planned.Planned.Evidence != nil {
+		reads := c.readsOf(m)
+		bindOverlay(again.planned, namesOf(reads), c.previewedReads(reads, future))
+	}
+	return again, err
+}
+
 // bindOverlay records the hashes of the future inputs, so that an approval holds only for those values. It discards the
 // saved plan, which must never be applied.
-func bindOverlay(m *PlannedMember, names []string) {
+func bindOverlay(m *PlannedMember, names []string, previewed map[string]map[string]digest.Value) {
 	hashes := hashesOf(m.Reads)
 	maps.DeleteFunc(hashes, func(name, _ string) bool { return !slices.Contains(names, name) })
 	m.Planned.Evidence.Overlay = hashes
+	if preview := m.Planned.Evidence.Preview; preview != nil {
+		preview.Reads = previewed
+	}
+	for i, r := range m.Reads {
+		if IsPreviewedWith(m, r.From, r.Output) {
+			m.Reads[i].Planned = run.NotKnown
+		}
+	}
 	m.Planned.File = ""
 	m.Planned.Hash = ""
 }

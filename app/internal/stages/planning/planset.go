@@ -92,6 +92,8 @@ type PlannedMember struct {
 	Done  bool   `json:"done,omitempty"`
 	Error string `json:"error"`
 
+	// Received has the values of the outputs that it read from other states, without secrets. It is not stored.
+	Received map[string]digest.Value `json:"-"`
 	// Cause is the error behind Error. It is not stored.
 	Cause error `json:"-"`
 }

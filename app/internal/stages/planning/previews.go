@@ -74,8 +74,8 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 	return nil
 }
 
-// AllowsAny reports whether the member was previewed with a stand-in for an input. An approval of that preview holds
-// for any value of the input.
+// AllowsAny reports whether a step other than a root was previewed with a stand-in for an input. An approval of that
+// preview holds for any value of the input.
 func (m *PlannedMember) AllowsAny(r run.InputRead) bool {
 	return m.Previewed && slices.ContainsFunc(m.Unknown, func(u project.Read) bool { return u.Component == r.From && u.Output == r.Output })
 }

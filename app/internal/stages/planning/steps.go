@@ -100,6 +100,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return nil
 	}
 	m.planned.Reads = u.Reads(m.Ref)
+	m.planned.Received = u.Received(m.Ref)
 	driver, target, done, err := p.bind(ctx, m.Ref, values)
 	defer done()
 	if err != nil {

@@ -8,9 +8,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Inflow describes the upstream outputs that a root receives, and whether each may be secret. It is nil for a step that
@@ -35,6 +37,7 @@ func Inflow(s *scoping.Scope, ref stepref.Ref, u Values) *engine.Inflow {
 // received describes an output that enters through a variable or a Terragrunt dependency. unit may be nil.
 func received(s *scoping.Scope, read project.Read, unit *tfscan.Unit, u Values) (all []engine.Received) {
 	r := engine.Received{Name: InputName(read.Component, read.Output), Secrecy: secrecyOf(s, read.Component, read.Output, u)}
+	r.StandIns = u.standIns(read.Component, read.Output)
 	if value, _ := u.Lookup(read.Component, read.Output); u.Errs[read.Component] == nil {
 		r.Hash = run.StateRead(read.Component, read.Output, value, true).Hash
 	}
@@ -55,15 +58,46 @@ func received(s *scoping.Scope, read project.Read, unit *tfscan.Unit, u Values) 
 // block is known to read the state of one root.
 func outputsOfState(s *scoping.Scope, reader string, state *tfscan.RemoteState, u Values) (all []engine.Received) {
 	secrecy := map[string]engine.Secrecy{}
+	standIns := map[string]standin.Set{}
 	for _, root := range rootsReadBy(s, reader, state) {
 		for _, output := range s.Roots[root].Outputs {
 			secrecy[output] = max(secrecy[output], secrecyOf(s, s.Claims[root], output, u))
+			standIns[output] = append(standIns[output], u.standIns(s.Claims[root], output)...)
 		}
 	}
 	for _, output := range slices.Sorted(maps.Keys(secrecy)) {
-		all = append(all, engine.Received{State: state.Address, Output: output, Secrecy: secrecy[output]})
+		all = append(all, engine.Received{State: state.Address, Output: output, Secrecy: secrecy[output], StandIns: standIns[output]})
 	}
 	return all
+}
+
+// standIns returns the stand-ins in the outputs of a component that a path reads.
+func (u Values) standIns(component, path string) (all standin.Set) {
+	for _, name := range u.outputsAt(component, path) {
+		all = append(all, u.Outputs[component][name].StandIns...)
+	}
+	return all
+}
+
+// outputsAt returns the names of the outputs of a component that a path reads, sorted.
+func (u Values) outputsAt(component, path string) []string {
+	wanted, _, _ := strings.Cut(path, ".")
+	names := slices.Sorted(maps.Keys(u.Outputs[component]))
+	return slices.DeleteFunc(names, func(name string) bool { return name != wanted && wanted != project.AllOutputs })
+}
+
+// Received returns the outputs that a step reads from the states of other roots, by component.output. It leaves out
+// those that are or contain a secret.
+func (u Values) Received(ref stepref.Ref) map[string]digest.Value {
+	values := map[string]digest.Value{}
+	for _, read := range ref.OutputReads() {
+		for _, name := range u.outputsAt(read.Component, read.Output) {
+			if value, secret := u.LookupAsText(read.Component, name); read.State != "" && !secret {
+				values[InputName(read.Component, name)] = value
+			}
+		}
+	}
+	return values
 }
 
 // rootsReadBy returns the roots whose states a terraform_remote_state block reads, or nil if it may also read another

@@ -48,6 +48,7 @@ type block struct {
 	name
 
 	repeated bool
+	count    []hcl.Expression
 	forEach  []hcl.Expression
 	// arguments has the block's expressions by argument name. Those in a nested block are under the outermost one's name.
 	arguments map[string][]hcl.Expression
@@ -129,6 +130,7 @@ func (c *Config) addBlock(into *block, b *hcl.Block) {
 		switch argument {
 		case "count":
 			into.repeated = true
+			into.count = append(into.count, expressions...)
 		case "for_each":
 			into.repeated = true
 			into.forEach = append(into.forEach, expressions...)
@@ -154,6 +156,7 @@ func (c *Config) addCall(call *block, b *hcl.Block) {
 		switch argument {
 		case "count":
 			call.repeated = true
+			call.count = append(call.count, expressions...)
 		case "for_each":
 			call.repeated = true
 			call.forEach = append(call.forEach, expressions...)

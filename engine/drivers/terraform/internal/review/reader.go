@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Reader extracts what reviewers see from one root's plan.
@@ -49,10 +50,25 @@ func (r Reader) Describe(p engine.Planned, plan digest.Value, downloads []plans.
 	if err != nil {
 		return unreadable(err)
 	}
-	if err := r.read(plan, &p); err != nil {
+	standIns := StandInsOf(r.Target)
+	if err := r.read(plans.WithoutStandIns(plan, standIns), &p); err != nil {
 		return unreadable(err)
 	}
-	return p, nil
+	if len(standIns) == 0 {
+		return p, nil
+	}
+	return p, r.addPreview(plan, standIns, &p)
+}
+
+// addPreview stores in p's evidence the values of a plan that contain stand-ins.
+func (r Reader) addPreview(plan digest.Value, standIns standin.Set, p *engine.Planned) error {
+	hidden, _ := secrets.Hide(plan, secrets.WithFormer(plan, r.Secrets, r.Target))
+	preview, ok := plans.PreviewOf(hidden, r.conceal(withUnmarked(hidden, unmarkedSecrets(plan)), false), standIns)
+	if !ok {
+		return noPreview("a sensitive value")
+	}
+	p.Evidence.Preview = preview
+	return nil
 }
 
 // read completes p from a plan in which the volatile values are marked.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/chant-bot/chant/engine"
@@ -44,6 +43,9 @@ func (w *Workdir) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (
 	}
 	downloads, err := w.downloads()
 	if err != nil {
+		return engine.Planned{}, err
+	}
+	if err := review.CheckStandIns(t, sync.OnceValue(w.TF.Modules().References)); err != nil {
 		return engine.Planned{}, err
 	}
 	modules := sync.OnceValue(w.TF.Modules().ByKey)
@@ -100,7 +102,7 @@ func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	if err := w.checkLive(p.Part); err != nil {
 		return engine.Planned{}, err
 	}
-	if err := w.checker().Run(ctx, &p, made.JSON, sink); err != nil {
+	if err := w.checker().Run(ctx, &p, plans.WithoutStandIns(made.JSON, review.StandInsOf(t)), sink); err != nil {
 		return engine.Planned{}, err
 	}
 	if !w.TF.IsStateless() {
@@ -109,7 +111,7 @@ func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	}
 	w.DenyStoredVariables(&p)
 	p.Warnings = append(w.TF.RenderWarnings(w.TF.Warnings), p.Warnings...)
-	w.OfferText(ctx, reuse.TextKey(key, p), made, reader.Exposures != nil, strings.NewReplacer(), sink)
+	w.OfferText(ctx, reuse.TextKey(key, p), made, reader.Exposures != nil, review.StandInsAsUnknown(t), sink)
 	h := handover.Record{NoOutputs: made.JSON.Get("output_changes").Len() == 0, SecretReader: reader.Exposures != nil}
 	h.NoteGenerated(made.JSON)
 	h.HiddenIDs = reader.HiddenIDs(made.JSON)
