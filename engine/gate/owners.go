@@ -250,7 +250,10 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 		}
 	}
 	f.Owners.Related = nil
-	if slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
+	for _, b := range q.endorsers(f) {
+		v.Given = append(v.Given, *b.Record)
+	}
+	if slices.ContainsFunc(v.Given, func(r Record) bool { return len(needs) > 0 && sameSubject(r, o.Asked) }) {
 		v.ByDigest.NeedsPending = false // a new pending record would void that owner's approval
 	}
 	if len(v.Missing) == 0 || !hasQuorum {

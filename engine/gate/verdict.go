@@ -70,6 +70,8 @@ type Verdict struct {
 	Missing  []Need
 	Endorsed []Endorsement
 	Lacks    map[string]string
+	// Given has the gate's valid approvals and waivers, of any plan, if some plan there has needs.
+	Given []Record
 
 	unmet  []Need // Missing, plus the needs of members with nothing to apply
 	quorum int

@@ -60,7 +60,7 @@ func CheckApprover(ctx context.Context, a *Approvers, principal string) (gate.Re
 
 // ReadApprovers reads what gate.Decide needs to check the candidate approvals of one gate.
 func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) (gate.Approvers, error) {
-	reviewed := 0
+	var reviewed []int
 	for _, r := range candidates {
 		err := a.readReviewers(ctx)
 		if err == nil {
@@ -71,19 +71,24 @@ func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) 
 		}
 		reason := a.rules.CheckPerson(r)
 		if pull, _, ok := r.Review(); ok && (reason.Code == "" || reason.Code == gate.CodeNotListed) {
-			reviewed = pull
+			reviewed = append(reviewed, pull)
 		}
 	}
-	if reviewed == 0 || a.rules.Forge == nil {
+	if len(reviewed) == 0 || a.rules.Forge == nil {
 		return a.rules, nil
 	}
 	// Reviews are not cached, because not every dismissal sends a webhook.
-	reviews, err := ApprovingReviews(ctx, a.client.Forge, a.client.Repo, reviewed)
 	a.rules.Forge.Reviews = nil
-	for _, review := range reviews {
-		a.rules.Forge.Reviews = append(a.rules.Forge.Reviews, review.ID)
+	for _, pull := range slices.Compact(slices.Sorted(slices.Values(reviewed))) {
+		reviews, err := ApprovingReviews(ctx, a.client.Forge, a.client.Repo, pull)
+		if err != nil {
+			return a.rules, err
+		}
+		for _, review := range reviews {
+			a.rules.Forge.Reviews = append(a.rules.Forge.Reviews, review.ID)
+		}
 	}
-	return a.rules, err
+	return a.rules, nil
 }
 
 func (a *Approvers) readReviewers(ctx context.Context) error {

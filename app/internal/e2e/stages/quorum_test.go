@@ -87,6 +87,13 @@ func (e *estate) half() string {
 	return first.Op
 }
 
+// ownerApprovesPull makes alice the owner of app, and merges #1 with only her approval.
+func ownerApprovesPull(e *estate) {
+	e.t.Helper()
+	e.addRules(`"owners": [{"name": "app", "roots": ["app"], "approvers": ["github:alice"]}]`)
+	e.mergeApproved(1, estateTF, "x = 1", "x = 2")
+}
+
 func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, twoApprovers, map[string]func(*estate){
@@ -119,6 +126,28 @@ func TestAQuorumAddsUpRootByRoot(t *testing.T) {
 			vote(e, "dave", e.ends(3, "11111"))
 			e.ends(0, "21111")
 		},
+		"an owner on the pull request, and another person at the gate": func(e *estate) {
+			ownerApprovesPull(e)
+			vote(e, "carol", e.ends(3, "11111"))
+			e.ends(0, "21111")
+			e.audited("alice carol")
+		},
+		"an owner whose approval of the pull request is revoked": inSoak(func(e *estate) {
+			ownerApprovesPull(e)
+			e.revokeAt("pr-1")
+			vote(e, "carol", e.ends(3, "11111"))
+			vote(e, "dave", e.ends(3, "11111"))
+			vote(e, "alice", e.ends(3, "11111"))
+			e.ends(0, "21111")
+		}),
+		"an owner who saw another plan": inSoak(func(e *estate) {
+			ownerApprovesPull(e)
+			e.mergeUnapproved(2, estateTF, "x = 2", "x = 3")
+			vote(e, "carol", e.ends(3, "11111"))
+			vote(e, "dave", e.ends(3, "11111"))
+			vote(e, "alice", e.ends(3, "11111"))
+			e.ends(0, "31111")
+		}),
 		"a frozen root shows that a half is revoked": inSoak(func(e *estate) {
 			op := e.half()
 			vote(e, "carol", e.ends(3, "11111"))

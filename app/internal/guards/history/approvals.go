@@ -271,6 +271,6 @@ func (r planReader) decideGate(ctx context.Context, position int, approval gate.
 	if err != nil {
 		return gate.Verdict{}, err
 	}
-	q.Query.Related = r.Scope.Related(position)
+	q.Query.Related = r.related(ctx, position)
 	return guards.DecideGate(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Sources: sources, Owners: gate.Owners{ByMember: true}}, known...)
 }

@@ -26,7 +26,7 @@ func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changes
 	q.Gate = g.Name
 	q.OnlyEnv = q.OnlyEnv && g.Name == a.Policy.Env.Gate
 	q.Rule = a.Policy.Rule(g.Op, g.Name)
-	q.Related = a.Scope.Related(0)
+	q.Related = a.related(ctx, 0)
 	q.Refuse = lists.Union(slices.Clone(q.Refuse), g.Unenforced)
 	if a.Scope.KindOf(g.Name).OutlivesCommit() {
 		snap, err := a.Client.Snapshot(ctx)

@@ -240,33 +240,14 @@ func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merg
 }
 
 // decideOnPull decides the gate of the pull request on which approval b was given. The owners of other merges were not
-// asked there, so it marks plan as lacking every owner and waiver that the fresh plan needs.
-func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (none gate.Verdict, _ error) {
-	m := *b.merge
-	m.Approved = &b.PlanDigest
-	m.Evidence = b.Sources
-	q, facts := MergeQuery(r.Policy, m)
-	if q.Rule.Signed() {
-		confirmed, err := confirmMerge(ctx, r.Client, m)
-		if errors.Is(err, ErrNoForge) {
-			return none, nil
-		}
-		if err != nil || !confirmed {
-			return none, err
-		}
+// asked there, so it marks plan as lacking every owner and waiver that the fresh plan needs. An approval at a gate can
+// have those, and counts the owners who approved here.
+func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (gate.Verdict, error) {
+	v, who, err := r.decidePull(ctx, b)
+	if err != nil || who == nil {
+		return v, err
 	}
-	rule, err := guards.CurrentRule(ctx, r.Client, r.Policy, m)
-	if errors.Is(err, repository.ErrNoReviews) {
-		return none, nil
-	}
-	if err != nil {
-		return none, err
-	}
-	who := r.Client.Approvers(r.Policy.Env, rule)
 	rules, _, err := repository.OwnerRules(ctx, who, r.snap, r.Scope.Project)
-	if err != nil {
-		return none, err
-	}
 	if fresh.Doc == nil {
 		fresh = plan.Side
 	}
@@ -274,7 +255,35 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 	for _, n := range (gate.Plan{Side: fresh}).Needs(rules) {
 		plan.Lacks[n.Member] = cmp.Or(plan.Lacks[n.Member], n.String())
 	}
-	return guards.DecideGate(ctx, r.snap, r.prefix, q, who, facts)
+	return v, err
+}
+
+// decidePull decides a merged pull request's gate for the plan that b approves. who is nil if that takes a forge and
+// there is none, or if the forge does not confirm the merge.
+func (r planReader) decidePull(ctx context.Context, b ballot) (none gate.Verdict, who *repository.Approvers, _ error) {
+	m := *b.merge
+	m.Approved = &b.PlanDigest
+	m.Evidence = b.Sources
+	q, facts := MergeQuery(r.Policy, m)
+	if q.Rule.Signed() {
+		confirmed, err := confirmMerge(ctx, r.Client, m)
+		if errors.Is(err, ErrNoForge) {
+			return none, nil, nil
+		}
+		if err != nil || !confirmed {
+			return none, nil, err
+		}
+	}
+	rule, err := guards.CurrentRule(ctx, r.Client, r.Policy, m)
+	if errors.Is(err, repository.ErrNoReviews) {
+		return none, nil, nil
+	}
+	if err != nil {
+		return none, nil, err
+	}
+	who = r.Client.Approvers(r.Policy.Env, rule)
+	v, err := guards.DecideGate(ctx, r.snap, r.prefix, q, who, facts)
+	return v, who, err
 }
 
 // ownersOf returns, by member, who approved as its owners.

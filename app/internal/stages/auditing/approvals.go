@@ -59,6 +59,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 		f.Owners.NeedsOf = t.redacted.withWaivedIDs(f.Owners.NeedsOf)
 		if _, _, ofPull := project.PullOf(q.Op); err == nil && project.OfChange(q.Op) && !ofPull && t.record.Correction == 0 {
 			f.Owners.Related, err = t.relatedLines()
+			q.Related.OnPull = t.precedesMerge
 		}
 	}
 	f.Lines = t.untilApply(approvals, file.revocations)
@@ -101,6 +102,14 @@ func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 		}
 	}
 	return lines, nil
+}
+
+// precedesMerge reports whether an approval on one of the applied pull requests was given before its merge.
+func (t *tracer) precedesMerge(approval gate.Record) bool {
+	return slices.ContainsFunc(t.applied(), func(commit string) bool {
+		m, _ := repository.ReadMerge(t.snap, t.prefix, t.name, commit) // readMerges reports an error
+		return m != nil && m.Op == approval.Op && approval.Timestamp <= m.Timestamp
+	})
 }
 
 // asksOwners reports whether a gate may have required owners or waivers. Those of components and releases do not.
