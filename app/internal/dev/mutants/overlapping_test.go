@@ -12,7 +12,7 @@ var overlapping = []mutant{
 	{name: "an old approval covers any known part", function: "uncoveredAttributes", old: ":= now.hasEvidence && !then.hasEvidence", new: ":= false", killers: "./engine/cover"},
 	{name: "a create may drop a value", function: "uncoveredAttributes", old: "if now.Action != changeset.Create {", new: "if true {", killers: "./engine/cover"},
 	{name: "one unknown leaf covers a whole attribute", function: "covers", old: "case v.isUnknown():", new: "case countUnknown(v.unknown) > 0:", killers: "./engine/cover"},
-	{name: "any list is a set", function: "coversAsSet", old: "countUnknown(now.unknown) >= countUnknown(v.unknown) ||", new: "", killers: "./engine/cover"},
+	{name: "any list is a set", function: "coversAsSet", old: "countUnknown(now.unknown) >= v.open() ||", new: "", killers: "./engine/cover"},
 	{name: "unsorted strings are a set", function: "coversAsSet", old: "|| !mayBeSet(now)", new: "", killers: "./engine/cover"},
 	{name: "one approved element covers two", function: "matchAll", old: "!owned || assign(other, tried)", new: "!owned || other >= 0", killers: "./engine/cover"},
 	{name: "outputs are not compared", function: "otherShownEffects", old: "uncoveredOutput(approved, now),", new: "", killers: "./engine/cover"},

@@ -39,8 +39,8 @@ var quorums = []mutant{
 		old: "slices.Contains(gate.Names(slices.Concat(v.Counted, v.Partial)), r.Approver)", new: "true", killers: "./app/internal/e2e/stages", run: "TestAQuorumAddsUpRootByRoot/but_not_once_a_half",
 	},
 	{
-		name: "quorum: any approval completes a hotfix", function: "findHotfixQuorums",
-		old: "v.Gate == name", new: "v.Gate != \"\" || v.Gate == name", killers: "./app/internal/e2e/stages", run: "TestHalvesOfAHotfixAddUp",
+		name: "quorum: any approval completes a hotfix", function: "Hotfix",
+		old: "v.Gate == gate", new: "(v.Gate != \"\" || v.Gate == gate)", killers: "./app/internal/e2e/stages", run: "TestHalvesOfAHotfixAddUp",
 	},
 	{
 		name: "quorum: the audit takes any approver", function: "vote",

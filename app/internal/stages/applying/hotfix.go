@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // maxHotfixes bounds the plans that one apply offers, because each is stored on the ledger.
@@ -42,69 +41,43 @@ func (a *Apply) HotfixWith(d digest.Digest) *planning.PlanSet {
 	return nil
 }
 
-// findHotfixes finds the roots whose current plan is approved as a hotfix, which lets them apply before the earlier
-// environments have.
+// findHotfixes finds the roots that an approved hotfix lets apply before the earlier environments have.
 func findHotfixes(a *Apply, approved []cover.Merge) error {
 	a.hotfixes = map[string][]*cover.Merge{}
-	if err := findHotfixQuorums(a); err != nil {
-		return err
+	isHotfix := func(p *cover.Merge) bool { return project.IsHotfixGate(p.Gate) }
+	var plans []*cover.Merge
+	for i := range approved {
+		plans = append(plans, &approved[i])
 	}
-	for i, p := range approved {
-		if !project.IsHotfixGate(p.Gate) {
-			continue
+	if !slices.ContainsFunc(slices.Concat(plans, a.quorum.Votes.Plans()), isHotfix) {
+		return nil
+	}
+	facts := a.facts()
+	for _, component := range a.Set.Selection.Order() {
+		set, err := a.hotfixPlan(component)
+		if err != nil {
+			return err
 		}
-		for _, component := range a.Set.Selection.Order() {
-			if p.Gate != project.HotfixGate(a.Policy.Env.Gate, component) {
-				continue
-			}
-			set, err := a.hotfixPlan(component)
-			if err != nil {
-				return err
-			}
-			plan := sideWith(set, p.Digest)
-			lacks := slices.Collect(maps.Values(p.Lacks))
-			switch {
-			case !digest.Same(p.Digest, plan.Doc.Digest):
-			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // it has its quorum with approvals at other commits
-			case p.Revoked || len(lacks) > 0:
-				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
-			case p.Hash() == plan.Hash():
-				for name := range set.Members {
-					a.hotfixes[name] = []*cover.Merge{&approved[i]}
-				}
-			}
+		name := project.HotfixGate(a.Policy.Env.Gate, component)
+		atGate := slices.DeleteFunc(slices.Clone(plans), func(p *cover.Merge) bool { return p.Gate != name })
+		roots := slices.Sorted(maps.Keys(set.Members))
+		found := facts.Hotfix(name, atGate, roots)
+		maps.Copy(a.hotfixes, found)
+		if len(found) == 0 {
+			warnOfHotfixes(a, component, set, atGate)
 		}
 	}
 	return nil
 }
 
-// findHotfixQuorums finds the hotfixes that have enough approvals only when those given at different commits are added
-// up.
-func findHotfixQuorums(a *Apply) error {
-	for _, component := range a.Set.Selection.Order() {
-		name := project.HotfixGate(a.Policy.Env.Gate, component)
-		votes := a.quorum.Votes.Where(func(v rootstate.Vote) bool { return v.Gate == name })
-		if len(votes) == 0 {
-			continue
-		}
-		set, err := a.hotfixPlan(component)
-		if err != nil {
-			return err
-		}
-		votes = votes.Where(func(v rootstate.Vote) bool {
-			return digest.Same(v.Digest, set.Document.Digest) && v.Hash() == set.Side().Hash()
-		})
-		found := map[string][]*cover.Merge{}
-		for member := range set.Members {
-			if plans := a.quorum.Met(votes, member).Plans(); len(plans) > 0 {
-				found[member] = plans
-			}
-		}
-		if len(found) == len(set.Members) {
-			maps.Copy(a.hotfixes, found)
+// warnOfHotfixes says why the approvals of a component's current hotfix plan do not count.
+func warnOfHotfixes(a *Apply, component string, set *planning.PlanSet, approved []*cover.Merge) {
+	for _, p := range approved {
+		why := cmp.Or(p.Invalid, strings.Join(slices.Sorted(maps.Values(p.Lacks)), "; "))
+		if why != "" && digest.Same(p.Digest, sideWith(set, p.Digest).Doc.Digest) {
+			a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + why})
 		}
 	}
-	return nil
 }
 
 // relyOnHotfixes adds the approvals of hotfixes to those that are checked before each step and recorded at the end.
