@@ -147,7 +147,7 @@ func (k ask) reason() reason {
 		return otherMerge
 	case k.editedAfter(valid, dbRenamed, canaryRenamed):
 		return newName
-	case k.root == "job" && k.main["module"] != 0 && k.moduleMoved > since:
+	case k.root == "job" && k.main["module"] != 0 && k.moduleMoved > since, k.revertsOverDrift():
 		return outsideChange
 	case slices.ContainsFunc(k.merges(k.ran[k.root]), k.wasDropped):
 		return droppedTrial
@@ -215,8 +215,20 @@ func (k ask) isWhole(valid []*approval) bool {
 	wrote := func(p *proposal) bool {
 		return k.review && p.author == newest.by && (len(p.roots) > 0 || p.landed > k.synced[k.root])
 	}
-	return k.areShown(k.gate.effects[k.root], []*approval{newest}) &&
+	return k.areShown(k.gate.effects[k.root], []*approval{newest}) && !k.lacksOwnerElsewhere(newest) &&
 		(newest.pull != nil || reflect.DeepEqual(newest.effects, k.gate.effects) && !slices.ContainsFunc(k.landed, wrote))
+}
+
+// lacksOwnerElsewhere reports whether the pull request of an approval lacked the owner or the waiver of another root in
+// its plan. If the environment applies as a whole, none of that plan is then approved.
+func (k ask) lacksOwnerElsewhere(a *approval) bool {
+	for root, planned := range a.effects {
+		other := ask{k.judge, k.gate, root}
+		if a.pull != nil && len(planned) > 0 && !slices.Contains(other.approvalsOf(a.pull, other.wasValid), a) {
+			return true
+		}
+	}
+	return false
 }
 
 // predatesPush reports whether a push to the approval's pull request has changed any root since its plan.
@@ -259,7 +271,8 @@ func destroys(p plan) bool {
 // wasValid reports whether an approval could count for a merge when it was given.
 func (k ask) wasValid(a *approval, p *proposal) bool {
 	own := k.review && (a.by == p.author || a.pull != nil && a.by == a.pull.author)
-	return a.path == greenApply && (a.pull == nil || a.pull.landed != 0) && a.by != reader && !own && !a.unlisted
+	merged := a.pull == nil || len(a.pull.edit) > 0 // a merge that changes nothing has no plan
+	return a.path == greenApply && merged && a.by != reader && !own && !a.unlisted
 }
 
 // isCurrent is wasValid, and also requires that the approval's pull request has not changed the root since.
@@ -280,6 +293,13 @@ func (k ask) isValid(a *approval, p *proposal) bool {
 // isUndone reports whether a merge is one of an exact pair of a change and its revert, which the root has not run.
 func (k ask) isUndone(p *proposal) bool {
 	return slices.ContainsFunc(k.merges(k.ran[k.root]), func(other *proposal) bool { return k.reverts(other, p) })
+}
+
+// revertsOverDrift reports whether an unapproved merge was reverted in a root that someone has changed by hand. The
+// revert's plan then has changes, just as if that merge had applied.
+func (k ask) revertsOverDrift() bool {
+	unapproved := func(p *proposal) bool { return k.isUndone(p) && len(k.approvalsOf(p, k.isValid)) == 0 }
+	return k.bypassed[k.root] > k.ran[k.root] && slices.ContainsFunc(k.merges(k.ran[k.root]), unapproved)
 }
 
 func (k ask) reverts(later, p *proposal) bool {

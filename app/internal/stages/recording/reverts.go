@@ -48,7 +48,7 @@ func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger
 }
 
 // revertible returns, by root and oldest first, the unreviewed and unapplied merges that the question's plan may revert.
-// Comparing code is slow, so it leaves out the roots in which the plan has a change of its own.
+// It leaves out the roots in which the plan has a change of its own, because they may have run the merge.
 func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (map[string][]record.Merge, error) {
 	passed, err := q.records(snap).Idle(nil, nil)
 	if err != nil {
