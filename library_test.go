@@ -25,7 +25,7 @@ const libraryPage = "docs/reference/library.md"
 
 func TestLibraryGainsNoDependency(t *testing.T) {
 	t.Parallel()
-	helpers := []string{"./engine/plans/internal/...", "./engine/plans/terraform/states"}
+	helpers := []string{"./engine/plans/internal/...", "./engine/plans/terraform/standin", "./engine/plans/terraform/states"}
 	list := func(args ...string) []string {
 		args = slices.Concat([]string{"list"}, args, library, helpers)
 		out, err := exec.CommandContext(t.Context(), "go", args...).Output()

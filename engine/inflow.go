@@ -1,6 +1,6 @@
 package engine
 
-import "github.com/chant-bot/chant/engine/standin"
+import "github.com/chant-bot/chant/engine/plans/terraform/standin"
 
 // Inflow describes the outputs of other roots that a root receives.
 type Inflow struct {

@@ -8,9 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
-	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Target is everything that a driver needs to plan or apply one step.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/engine/standin"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // WithInputs returns a copy of a fresh plan with the hashes of the upstream outputs that each member has read, by

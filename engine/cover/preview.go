@@ -6,7 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
-	"github.com/chant-bot/chant/engine/standin"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // A preview shows a value that contains a stand-in as unknown, but does not approve any value there. It approves the one

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
-	"github.com/chant-bot/chant/engine/standin"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // route is the JSON of a plan that creates one resource with a key and a value.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/standin"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // Preview is the evidence of a plan that was made with stand-ins for unknown upstream outputs. The plan shows each value

@@ -15,10 +15,10 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/parallel"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
-	"github.com/chant-bot/chant/engine/standin"
 )
 
 // IsOverlaid reports whether a member was planned with the future outputs of upstreams that have yet to apply. It has

@@ -13,8 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/standin"
 )
 
 // futureOutputs are the changed outputs of each step, as they will be once it has applied.

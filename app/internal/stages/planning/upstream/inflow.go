@@ -10,9 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
-	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Inflow describes the upstream outputs that a root receives, and whether each may be secret. It is nil for a step that

@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
-	"github.com/chant-bot/chant/engine/standin"
 )
 
 // Reader extracts what reviewers see from one root's plan.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
-	"github.com/chant-bot/chant/engine/standin"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // StandInsOf returns the stand-ins among the outputs that a root gets from other roots.
