@@ -30,7 +30,7 @@ func (q *request) approve(ctx context.Context) (answer, error) {
 	}
 	approve := q.approveByLine
 	if q.cmd.Code != "" {
-		approve = q.approveByCode
+		approve = codeRequest{q}.approveByCode
 	}
 	a, err := approve(ctx, gates)
 	if a.refused != nil {

@@ -13,8 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
+// codeRequest is an approve command with a short code.
+type codeRequest struct{ *request }
+
 // approveByCode approves the offer that the command's short code stands for, as its full line would.
-func (q *request) approveByCode(ctx context.Context, gates []openGate) (answer, error) {
+func (q codeRequest) approveByCode(ctx context.Context, gates []openGate) (answer, error) {
 	if q.Job != nil {
 		return refusal(note.CodeWithoutServer, note.Refused{}), nil
 	}
@@ -35,11 +38,11 @@ func (q *request) approveByCode(ctx context.Context, gates []openGate) (answer, 
 	return q.approveOffer(ctx, named[0])
 }
 
-func (q *request) hasCode(env string, line report.Line) bool {
+func (q codeRequest) hasCode(env string, line report.Line) bool {
 	return q.Codes(q.client.Repo).Of(env, line) == q.cmd.Code
 }
 
-func (q *request) withCode(gates []openGate) []openGate {
+func (q codeRequest) withCode(gates []openGate) []openGate {
 	return slices.DeleteFunc(slices.Clone(gates), func(g openGate) bool { return !q.hasCode(g.policy.Env.Name, g.line) })
 }
 
@@ -53,7 +56,7 @@ func linesOf(gates []openGate) (lines []report.Line) {
 }
 
 // approveOffer continues as if the comment had the full line of a gate.
-func (q *request) approveOffer(ctx context.Context, g openGate) (answer, error) {
+func (q codeRequest) approveOffer(ctx context.Context, g openGate) (answer, error) {
 	q.cmd.Op = g.line.Op
 	q.cmd.Gate = g.line.Gate
 	q.cmd.Digest = g.line.Digest
@@ -63,7 +66,7 @@ func (q *request) approveOffer(ctx context.Context, g openGate) (answer, error) 
 
 // approveEarlierCode handles a code that none of the current gates has. If the code's plan no longer waits, the reply
 // shows the one that has replaced it.
-func (q *request) approveEarlierCode(ctx context.Context, gates []openGate) (answer, error) {
+func (q codeRequest) approveEarlierCode(ctx context.Context, gates []openGate) (answer, error) {
 	if len(gates) == 0 {
 		return refusal(note.UnknownCode, note.Refused{}), nil
 	}
@@ -88,7 +91,7 @@ func (q *request) approveEarlierCode(ctx context.Context, gates []openGate) (ans
 }
 
 // replacementOfCode returns the gate of a pull request where an earlier plan had the command's code, or else the first.
-func (q *request) replacementOfCode(ctx context.Context, gates []openGate) (openGate, error) {
+func (q codeRequest) replacementOfCode(ctx context.Context, gates []openGate) (openGate, error) {
 	for _, g := range gates {
 		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Project, g.line.Digest)
 		hadCode := func(p hosting.Plan) bool { return q.hasCode(p.Env, q.pullGate(g.policy, p).line) }
@@ -100,7 +103,7 @@ func (q *request) replacementOfCode(ctx context.Context, gates []openGate) (open
 }
 
 // refuseCode refuses the command, and offers the plan at g instead.
-func (q *request) refuseCode(ctx context.Context, kind note.Kind, g openGate) (answer, error) {
+func (q codeRequest) refuseCode(ctx context.Context, kind note.Kind, g openGate) (answer, error) {
 	offer := q.refusedAt(g)
 	plan, err := q.planAt(ctx, g)
 	offer.Plan = &plan
