@@ -149,16 +149,16 @@ func (in Input) toApprove(what string, o Offer) string {
 	}
 	then += in.ownMerges() + notCounted(in.Report, line)
 	if in.listsLine() {
-		return strings.TrimLeft(in.alsoApproved(line)+strings.TrimSpace(then)+"\n"+in.needsList(o.shortest()), "\n")
+		return strings.TrimLeft(in.alsoApproved(line)+strings.TrimSpace(then)+"\n"+in.needsList(o.wording()), "\n")
 	}
 	who := in.whoMay(line)
 	if in.Ask.SignFlags != "" {
 		command := in.signed(o).Command()
-		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", command) + "\n" + who + then + "\n" + in.needsList(command)
+		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", command) + "\n" + who + then + "\n" + in.needsList(wording{short: command, full: command})
 	}
 	comment := "To approve " + what + ", " + in.howToPost() + ":\n\n" + toCopy(o) + "\n"
 	warning := in.alsoApproved(line)
-	rules := who + then + "\n" + in.needsList(o.shortest())
+	rules := who + then + "\n" + in.needsList(o.wording())
 	switch {
 	case in.hasButtons():
 		return warning + in.reviewLink(line.Gate) + " " + what + ". " + rules + "\n" + in.foldedComment(comment)
@@ -240,7 +240,7 @@ const deadlock = "No one can approve: `approvers` was changed without an approva
 func (in Input) waiveRules(o Offer) (lines string) {
 	for _, n := range in.unmet() {
 		if in.Ask.Deadlock && n.Finding != "" && !n.Denied {
-			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", waiver(o.shortest(), n.Finding)) + "\n"
+			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + waiver(o.wording(), n.Finding).block() + "\n"
 		}
 	}
 	return lines

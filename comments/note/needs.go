@@ -106,7 +106,7 @@ func (in Input) lacking() (policies, owners []string) {
 }
 
 // needsList says whose approval or waiver is missing. approve is the line that approves the plan.
-func (in Input) needsList(approve string) string {
+func (in Input) needsList(approve wording) string {
 	const shown = 10
 	var owners tally
 	var rows []string
@@ -127,7 +127,7 @@ func (in Input) needsList(approve string) string {
 				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n)))
 		case n.Denied:
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan, or have %s waive this with:\n\n%s",
-				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n), who, Fence("", waiver(approve, n.Finding))))
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n), who, waiver(approve, n.Finding).block()))
 		case n.Finding != "":
 			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
 				who, Inline(n.Rule), Inline("waive "+n.Finding)))

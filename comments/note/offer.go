@@ -86,19 +86,27 @@ func (o Offer) shortest() string {
 	return "chant approve " + o.code + o.reason()
 }
 
-// toCopy returns a code block with the comments that approve some offers. If those have short codes, a folded block
-// with the full lines follows.
+// toCopy returns a code block with the comments that approve some offers.
 func toCopy(offers ...Offer) string {
 	var short, full []string
 	for _, o := range offers {
 		short = append(short, o.shortest())
 		full = append(full, o.Comment())
 	}
-	block := Fence("", strings.Join(short, "\n"))
-	if slices.Equal(short, full) {
-		return block
+	return wording{short: strings.Join(short, "\n"), full: strings.Join(full, "\n")}.block()
+}
+
+// wording is a command with short codes and in full. The two are equal where there are no codes.
+type wording struct{ short, full string }
+
+func (o Offer) wording() wording { return wording{short: o.shortest(), full: o.Comment()} }
+
+// block returns a code block with the short form, followed by a folded one with the full form if that differs.
+func (w wording) block() string {
+	if w.short == w.full {
+		return Fence("", w.full)
 	}
-	return block + "\n<details><summary>In full</summary>\n\n" + Fence("", strings.Join(full, "\n")) + "\n</details>\n"
+	return Fence("", w.short) + "\n<details><summary>In full</summary>\n\n" + Fence("", w.full) + "\n</details>\n"
 }
 
 // Command returns the approve line as a shell command.
@@ -112,8 +120,11 @@ func (o Offer) reason() string {
 }
 
 // waiver turns an approve line into the command that waives a policy finding.
-func waiver(line, finding string) string {
-	return strings.Replace(line, "approve", "waive "+finding, 1)
+func waiver(approve wording, finding string) wording {
+	return wording{
+		short: strings.Replace(approve.short, "approve", "waive "+finding, 1),
+		full:  strings.Replace(approve.full, "approve", "waive "+finding, 1),
+	}
 }
 
 // Document returns the whole plan, or nil.

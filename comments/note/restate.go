@@ -16,7 +16,7 @@ func (in Input) approvalMarks() (open, end string) {
 		return "", ""
 	}
 	state := strconv.Itoa(len(in.Report.Approval.Partial))
-	if needs := in.needsList(""); needs != "" {
+	if needs := in.needsList(wording{}); needs != "" {
 		state += fmt.Sprintf("-%.4x", sha256.Sum256([]byte(needs)))
 	}
 	if !needsApproval(in) {
