@@ -18,6 +18,8 @@ func TestAUnitOnMocksIsProvisionalAndNeedsARound(t *testing.T) {
 	testenv.OnPath(t, "terragrunt")
 	files := twoUnits()
 	files["module/main.tf"] = strings.Replace(files["module/main.tf"], "a.input", "a.output", 1) // unknown until net applies
+	// A stand-in cannot replace an input that is cut short, so the unit has no preview.
+	files["live/app/terragrunt.hcl"] = strings.Replace(files["live/app/terragrunt.hcl"], "dependency.net.outputs.id", "substr(dependency.net.outputs.id, 0, 10)", 1)
 	w := newWorkspace(t, files)
 	flags := "--writable " + w.targets
 	w.expect(Refused, w.run("apply", flags+" --json"))

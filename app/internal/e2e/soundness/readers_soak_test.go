@@ -13,6 +13,9 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
+// cutsValue computes with its input, so it cannot be previewed with a stand-in.
+const cutsValue = `"app ${substr(VALUE, 0, 3)}"`
+
 func TestReadersAfterAnUnknownOutputShareOneRound(t *testing.T) {
 	t.Parallel()
 	for _, applyBy := range []string{"environment", "root"} {
@@ -33,7 +36,7 @@ func TestReadersAfterAnUnknownOutputShareOneRound(t *testing.T) {
   }
 }
 `, broken)
-			pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/web/main.tf": web})
+			pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": w.stateReader("net", cutsValue), "roots/web/main.tf": web})
 			w.awaitNote(pr, "because `net.value` is known only after apply")
 			merge := w.lands(pr)
 			w.says(pr, w.asks(pr, merge, "web app two"))
@@ -57,7 +60,7 @@ func TestReadersAfterAnUnknownOutputShareOneRound(t *testing.T) {
 func TestAReaderOfARevokedRoundWaits(t *testing.T) {
 	t.Parallel()
 	w := newChain(t, "environment")
-	pr := w.propose("two", tf("net", plain("two")))
+	pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": w.stateReader("net", cutsValue)})
 	merge := w.lands(pr)
 	line := w.asks(pr, merge, "web app two")
 	running := w.tool.at(t, "apply", "start")
@@ -114,6 +117,10 @@ func TestUnitsAndGroupsSupplyTheirPlannedOutputs(t *testing.T) {
 	w.awaitNote(pr, "reads on from two")
 	w.delivers(pr)
 	w.holds("edge", "reads on from two")
+
+	t.Log("a unit is previewed if the output of its dependency is unknown")
+	w.delivers(w.propose("unknown", tf("web", plain("three"))))
+	w.holds("edge", "reads three")
 }
 
 // After the merge, another value is pushed to net and applied by hand. The plan of app does not show it.

@@ -19,7 +19,7 @@ func TestAPullRequestOfUnitsAppliesNoMock(t *testing.T) {
   config_path  = "../net"
   mock_outputs = { value = "a mock" }
 }
-inputs = { from = dependency.net.outputs.value }`,
+inputs = { from = substr(dependency.net.outputs.value, 0, 10) } # a stand-in cannot replace this input`,
 	})
 	w.approved(pr)
 	for _, want := range []string{"reads a mock", "provisional, on mock outputs", "Terragrunt unit"} {
