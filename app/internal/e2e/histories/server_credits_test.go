@@ -157,7 +157,7 @@ func (j *serverJudge) whyNotApprover(who string, r *request, resource string) st
 // judgeMend checks that a fix which has let a failed change apply is listed, and that its approvers are named beside that
 // change.
 func (w creditJudge) judgeMend(p *serverPull, rows []listedChange) *fault {
-	for _, i := range p.mends {
+	for _, i := range p.fixedInputs {
 		if !slices.Contains(w.judge.applied, i) {
 			continue
 		}

@@ -148,7 +148,7 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 				next[file] = resourceText(i.resource(), version)
 			}
 		}
-	case mends:
+	case fixesScript:
 		for i, file := range c.inputs() {
 			if slices.Contains(m.resources, i.resource()) {
 				replace(file, "if test -e", "if false && test -e")

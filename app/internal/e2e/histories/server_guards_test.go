@@ -77,13 +77,13 @@ func (j *serverJudge) observeScript(script input) *fault {
 
 // roots returns those whose plans a pull request can change. Tenants share their code, so one counts as both.
 func (r *request) roots() (roots []string) {
-	for _, i := range slices.Concat(r.inputs, r.mends) {
+	for _, i := range slices.Concat(r.inputs, r.fixedInputs) {
 		roots = append(roots, i.root())
 	}
 	if r.script != "" || slices.Contains(roots, firstTenant) || slices.Contains(roots, secondTenant) {
 		roots = append(roots, tenants...)
 	}
-	if len(inputsOf(upstreamRoot, r.mends)) > 0 { // the reader follows once its upstream has applied
+	if len(inputsOf(upstreamRoot, r.fixedInputs)) > 0 { // the reader follows once its upstream has applied
 		roots = append(roots, readerRoot)
 	}
 	if slices.Contains(roots, readerRoot) {

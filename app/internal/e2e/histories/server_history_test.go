@@ -19,10 +19,10 @@ type act string
 
 // These name a pull request. The first ones push to it, and open it if it is new.
 const (
-	edits         act = "edits"   // gives each named resource a new value
-	breaks        act = "breaks"  // edits, and starts an outage during which those edits fail to apply
-	mends         act = "mends"   // edits the provisioner that makes each named resource fail, and no value
-	reverts       act = "reverts" // gives each named resource its previous value
+	edits         act = "edits"        // gives each named resource a new value
+	breaks        act = "breaks"       // edits, and starts an outage during which those edits fail to apply
+	fixesScript   act = "fixes-script" // edits the provisioner that makes each named resource fail, and no value
+	reverts       act = "reverts"      // gives each named resource its previous value
 	addsTenant    act = "adds-tenant"
 	addsEnv       act = "adds-environment"
 	renamesEnv    act = "renames-environment"
@@ -84,10 +84,10 @@ var (
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
 	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows, isRenamed, isDisabled}
 	// The generator plays neither of these, so that its seeds keep their histories.
-	storedPullActs  = []act{mends}
+	storedOnlyActs  = []act{fixesScript}
 	storedOtherActs = []act{failsChecks}
 	// resourceActs name resources too.
-	resourceActs = []act{edits, breaks, mends, reverts, freezes, unfreezes}
+	resourceActs = []act{edits, breaks, fixesScript, reverts, freezes, unfreezes}
 )
 
 // A twist is what goes wrong around a step.
@@ -199,7 +199,7 @@ func parseMove(words []string, tail string) (m move, err error) {
 	case len(words) == 2 && slices.Contains(slices.Concat(otherActs, storedOtherActs), act(words[1])):
 	case len(words) >= 3 && slices.Contains(cloudActs, act(words[1])):
 		m.resources, err = knownWords(strings.Join(words[2:], " "), cloudResources)
-	case len(words) >= 3 && slices.Contains(slices.Concat(pullActs, storedPullActs), act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
+	case len(words) >= 3 && slices.Contains(slices.Concat(pullActs, storedOnlyActs), act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
 		m.pull = words[2]
 		m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources)
 	default:

@@ -34,17 +34,17 @@ type revision struct {
 
 // A request is what the judge knows of a pull request.
 type request struct {
-	author     string
-	inputs     []input // the values that it wrote
-	mends      []input // the failed changes of others that it lets apply
-	merger     string  // who pressed the button
-	script     input   // the script that it wrote, or ""
-	merged     bool
-	order      int  // its index among the revisions, once it is merged
-	dropped    bool // a reset has removed it from the branch
-	declares   bool // it edits the declaration
-	configures bool // it edits the settings of roots
-	askedAgain bool // it was asked for a second approval
+	author      string
+	inputs      []input // the values that it wrote
+	fixedInputs []input // the failed changes of others that it lets apply
+	merger      string  // who pressed the button
+	script      input   // the script that it wrote, or ""
+	merged      bool
+	order       int  // its index among the revisions, once it is merged
+	dropped     bool // a reset has removed it from the branch
+	declares    bool // it edits the declaration
+	configures  bool // it edits the settings of roots
+	askedAgain  bool // it was asked for a second approval
 
 	// These are logical times. moved is when it was last closed, retargeted or updated.
 	pushed, moved, landed, revoked, dismissed int

@@ -100,7 +100,7 @@ func (w outcomeJudge) judgeRootMerges(root listedRoot) *fault {
 		p := w.pulls[i]
 		// Until a reader has been planned again, any change to its upstream may change it.
 		mayFeed := n < len(root.Pending) && root.Name == readerRoot && slices.Contains(p.roots(), upstreamRoot)
-		edited := slices.Concat(p.inputs, p.mends)
+		edited := slices.Concat(p.inputs, p.fixedInputs)
 		own := len(inputsOf(root.Name, edited)) > 0 || slices.Contains(tenants, root.Name)
 		if !own && !mayFeed && !p.declares && !p.configures && len(edited) > 0 {
 			return &fault{falseRoot, fmt.Sprintf("%s is listed with %s, which changed only %v", root.Name, p.name, edited)}

@@ -24,7 +24,7 @@ func (w *serverWorld) pull(name string) *serverPull {
 // do acts on the forge, and tells the judge.
 func (w *serverWorld) do(m move) {
 	switch p := w.pull(m.pull); m.act {
-	case edits, breaks, mends, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes:
+	case edits, breaks, fixesScript, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes:
 		w.push(m, p)
 	case rewritesBranch, resetsBranch:
 		w.rewrite(m)
@@ -158,8 +158,8 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if m.act == breaks {
 		w.judge.fragile = append(w.judge.fragile, p.inputs...)
 	}
-	if m.act == mends {
-		p.mends = slices.DeleteFunc(without(now, w.judge.applied), func(i input) bool { return !slices.Contains(m.resources, i.resource()) })
+	if m.act == fixesScript {
+		p.fixedInputs = slices.DeleteFunc(without(now, w.judge.applied), func(i input) bool { return !slices.Contains(m.resources, i.resource()) })
 	}
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
