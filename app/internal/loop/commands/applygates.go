@@ -35,8 +35,14 @@ func (q *request) applyGates() *applyGateFinder {
 	return &applyGateFinder{Handler: q.Handler, client: q.client, branch: q.branch, base: q.base, places: q.places}
 }
 
-// runGates returns the gates that stored applies wait at.
-func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err error) {
+// waitingRun is a stored apply that waits at a gate.
+type waitingRun struct {
+	stored hosting.Run
+	// apply has the current rules, because a later merge may have changed who approves.
+	apply applying.Apply
+}
+
+func (f *applyGateFinder) waitingRuns(ctx context.Context) (waiting []waitingRun, _ error) {
 	runs, err := f.newestRuns(ctx, f.client, f.branch, f.places)
 	if err != nil {
 		return nil, err
@@ -46,11 +52,24 @@ func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err e
 			continue
 		}
 		a := *run.Apply
-		// A later merge may have changed who approves.
 		a.Policy, err = applying.PolicyNow(ctx, f.Stage, f.client, run.Apply)
 		if err != nil {
 			return nil, err
 		}
+		waiting = append(waiting, waitingRun{stored: run, apply: a})
+	}
+	return waiting, nil
+}
+
+// runGates returns the gates that stored applies wait at.
+func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err error) {
+	runs, err := f.waitingRuns(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, waiting := range runs {
+		run := waiting.stored
+		a := waiting.apply
 		lines, err := gather.GreenLines(ctx, f.client, place{Env: a.Policy.Env, Project: a.Project}, a.Report.Head)
 		if err != nil {
 			return nil, err

@@ -27,20 +27,12 @@ type lineTest func(env string, line report.Line) bool
 
 // earlierOffer returns the newest offer at an unapplied commit that a command names. It has no op if there is none.
 func (f *applyGateFinder) earlierOffer(ctx context.Context, isNamed lineTest) (none earlierOffer, _ error) {
-	runs, err := f.newestRuns(ctx, f.client, f.branch, f.places)
+	runs, err := f.waitingRuns(ctx)
 	if err != nil {
 		return none, err
 	}
 	for _, run := range runs {
-		if len(applying.ClosedGates(run.Apply)) == 0 {
-			continue
-		}
-		a := *run.Apply
-		a.Policy, err = applying.PolicyNow(ctx, f.Stage, f.client, run.Apply)
-		if err != nil {
-			return none, err
-		}
-		offer, err := f.earlierOfferIn(ctx, &a, isNamed)
+		offer, err := f.earlierOfferIn(ctx, &run.apply, isNamed)
 		if err != nil || offer.line.Op != "" {
 			return offer, err
 		}
