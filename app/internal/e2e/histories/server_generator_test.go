@@ -32,6 +32,9 @@ func generateServerHistory(seed uint64) serverHistory {
 	if g.has(withReader) && seed >= 10_000 && seed%2 == 0 { // lower seeds stay as they were
 		g.traits = append(g.traits, withKnownOutput)
 	}
+	if g.has(withReader) && seed >= 10_000 && seed%4 == 1 {
+		g.traits = append(g.traits, withPreview)
+	}
 	if g.has(withDrift) && seed%3 == 0 {
 		g.traits = append(g.traits, withSecret)
 	}

@@ -119,6 +119,7 @@ const (
 	withPolicy      trait = "policy"       // it denies every change to deniedResource
 	withReader      trait = "reader"       // prod-dns reads an output of prod-db that is unknown until the apply
 	withKnownOutput trait = "known-output" // with a reader: the plan of prod-db has that value
+	withPreview     trait = "preview"      // with a reader: it uses the unknown value as it is, so chant can preview it
 	withQuorum      trait = "quorum"       // two people must approve
 	separately      trait = "separate"     // each environment has its own note and statuses
 	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
@@ -134,8 +135,8 @@ const (
 )
 
 var traits = []trait{
-	withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift,
-	withSecret, withCentralQuorum, withCentralOwners, withCentralReview, withCentralPolicy, unblocked,
+	withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withPreview, withQuorum, separately, withPools,
+	withDrift, withSecret, withCentralQuorum, withCentralOwners, withCentralReview, withCentralPolicy, unblocked,
 }
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.

@@ -13,28 +13,37 @@ import (
 type sight string
 
 var (
-	addedInput   = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?(?:input|value): +` + inputPattern)
-	removedValue = regexp.MustCompile(`(?m)^- +(?:\[[^\]]+\] )?value: +` + inputPattern)
-	earlierRead  = regexp.MustCompile(`(?m)^For (.*), an earlier plan read the cloud (?:at|between) \d`)
-	linkedRun    = regexp.MustCompile(`/(?:plans|runs)/\d+`)
-	commentLine  = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
-	waiveLine    = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
-	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
-	awaitedCheck = regexp.MustCompile("waits for the checks of `?(\\w{12})|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
-	awaitedUndo  = regexp.MustCompile("that `(\\w{12})` undoes, and waits until that commit or a later one is green")
-	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
-	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
-	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
-	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\?commit=\w+\), and post the approve line from there`)
-	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply|\| waits for (\w+) \|`)
-	namedFreeze  = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
-	noteMarker   = regexp.MustCompile(`^<!-- chant-pr:(\w+)`)
-	lineOfRoot   = regexp.MustCompile(`^chant (?:approve|waive \S+) \S+ \S+-root-([a-z]+)_([a-z]+)\.`)
-	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
+	addedInput      = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?(?:input|value): +` + inputPattern)
+	previewedRecord = regexp.MustCompile(`(?m)^~ terraform_data.record\n-.*\n\+ +input: .*known after apply`)
+	removedValue    = regexp.MustCompile(`(?m)^- +(?:\[[^\]]+\] )?value: +` + inputPattern)
+	earlierRead     = regexp.MustCompile(`(?m)^For (.*), an earlier plan read the cloud (?:at|between) \d`)
+	linkedRun       = regexp.MustCompile(`/(?:plans|runs)/\d+`)
+	commentLine     = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
+	waiveLine       = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
+	askedComment    = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
+	awaitedCheck    = regexp.MustCompile("waits for the checks of `?(\\w{12})|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
+	awaitedUndo     = regexp.MustCompile("that `(\\w{12})` undoes, and waits until that commit or a later one is green")
+	askedEdit       = regexp.MustCompile(`approve and merge a pull request with any edit to`)
+	goneBranch      = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
+	askedMerge      = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
+	askedReview     = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\?commit=\w+\), and post the approve line from there`)
+	earlierEnv      = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply|\| waits for (\w+) \|`)
+	namedFreeze     = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
+	noteMarker      = regexp.MustCompile(`^<!-- chant-pr:(\w+)`)
+	lineOfRoot      = regexp.MustCompile(`^chant (?:approve|waive \S+) \S+ \S+-root-([a-z]+)_([a-z]+)\.`)
+	blockingPull    = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
-// shown returns the new values in a note's diff.
-func (s sight) shown() []input { return s.matching(addedInput) }
+// shown returns the new values in a note's diff. A record that is known after apply follows the disk in the same note.
+func (s sight) shown() []input {
+	inputs := s.matching(addedInput)
+	if previewedRecord.MatchString(string(s)) {
+		for _, disk := range inputsOf(upstreamRoot, inputs) {
+			inputs = append(inputs, readerInputOf(disk))
+		}
+	}
+	return inputs
+}
 
 // overwritten returns the old values of the cloud in a note's diff.
 func (s sight) overwritten() []input { return s.matching(removedValue) }

@@ -84,7 +84,7 @@ func (w wait) reason() reason {
 		switch planned, valid := w.approval(m, w.isValid); {
 		case valid:
 			since = min(since, planned)
-		case w.root == readerRoot && !w.history.has(withKnownOutput) && slices.ContainsFunc(w.carried(), changesRecord):
+		case w.root == readerRoot && !w.history.showsReader() && slices.ContainsFunc(w.carried(), changesRecord):
 			return unknownOutput
 		case w.has(m, w.wasValid):
 			return withdrawn
@@ -217,7 +217,7 @@ func (w wait) isValid(c *consent, m landing) bool {
 func (w wait) includes(c *consent, m landing) bool {
 	own := c.request == m.request
 	seen := slices.Concat(c.saw, c.deployed)
-	if w.history.has(withKnownOutput) { // the note must show what follows for the reader
+	if w.history.showsReader() {
 		for _, i := range inputsOf(upstreamRoot, c.saw) {
 			seen = append(seen, readerInputOf(i))
 		}
@@ -258,11 +258,23 @@ func (w wait) carriesUnapproved(since int) bool {
 				return (earlier.at < c.given || c.request == earlier.request && w.isValid(c, earlier)) && c.planned < m.at && len(without(w.due, c.saw)) < len(w.due)
 			})
 		})
-		if !reverted && !unseen && !w.has(m, w.isValid) {
+		lacksApproval := !w.has(m, w.isValid) || w.isLeftToAuthor(m)
+		if !reverted && !unseen && lacksApproval {
 			return true
 		}
 	}
 	return false
+}
+
+// isLeftToAuthor reports whether a merge was approved only in the outdated plan of another pull request, and the plan
+// that is due by its own author. Neither approval can stand for the other.
+func (w wait) isLeftToAuthor(m landing) bool {
+	showsDue := func(c *consent) bool { return len(without(w.due, c.saw)) == 0 }
+	byAuthor := slices.ContainsFunc(w.consents, func(c *consent) bool { return c.by == m.author && c.request == nil && showsDue(c) })
+	stands := func(c *consent, m landing) bool {
+		return w.isValid(c, m) && (c.request == nil || c.request == m.request || showsDue(c))
+	}
+	return byAuthor && !w.has(m, stands)
 }
 
 // hasUnapprovedSettings reports whether an unapproved merge has edited the settings of roots. It counts if it landed

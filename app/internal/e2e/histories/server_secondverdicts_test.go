@@ -106,6 +106,13 @@ func TestServerJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 			s.approves("bob", r, web, worker)
 			s.merges(r)
 		}, otherMerge},
+		{"two unapproved merges, and one author at the gate", "prod-app", nil, func(s script) {
+			s.merges(s.opens("carol", web))
+			r := s.opens("bob", disk)
+			s.approves("alice", r, web, disk)
+			s.merges(s.opens("alice", worker), r)
+			s.approves("carol", nil, web, worker)
+		}, otherMerge},
 		{"one resource from both sides", firstTenant, nil, func(s script) {
 			s.merges(s.approved("alice", "prod-one/size=1"), s.approved("bob", "prod-one/image=1"))
 		}, overlap},
@@ -124,6 +131,7 @@ func TestServerJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 		}, noReason},
 		{"an unknown output", readerRoot, nil, readsDisk, unknownOutput},
 		{"a known output", readerRoot, []trait{withKnownOutput}, readsDisk, noReason},
+		{"a previewed output", readerRoot, []trait{withPreview}, readsDisk, noReason},
 		{"failed", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web)); s.observeFailures([]input{web}) }, stoppedApply},
 		{"another root has failed", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web, disk)); s.observeFailures([]input{disk}) }, noReason},
 		{"reverted in dev", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web, trial), s.opens("bob", "dev-app/web=0")) }, droppedTrial},

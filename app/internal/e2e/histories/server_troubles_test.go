@@ -7,28 +7,46 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 )
 
 // The reader follows an output of its upstream, so an edit there is due in both roots.
 const (
-	upstreamRoot = "prod-db"
-	readerRoot   = "prod-dns"
-	readResource = readerRoot + "/record"
-	outputFile   = "envs/prod/db/output.tf"
-	readerFile   = "envs/prod/dns/record.tf"
-	outputText   = "output \"disk\" {\n  value = terraform_data.disk.output\n}\n"
-	knownOutput  = "output \"disk\" {\n  value = terraform_data.disk.input\n}\n"
-	outageFile   = "state/outage"
+	upstreamRoot  = "prod-db"
+	readerRoot    = "prod-dns"
+	readResource  = readerRoot + "/record"
+	outputFile    = "envs/prod/db/output.tf"
+	readerFile    = "envs/prod/dns/record.tf"
+	outputText    = "output \"disk\" {\n  value = terraform_data.disk.output\n}\n"
+	knownOutput   = "output \"disk\" {\n  value = terraform_data.disk.input\n}\n"
+	versionOutput = "output \"disk\" {\n  value = split(\"=\", terraform_data.disk.output)[1]\n}\n"
+	outageFile    = "state/outage"
 )
 
 var diskVersion = regexp.MustCompile(upstreamRoot + `/disk(=\d+)`)
 
 func newReader(world string) checkout {
 	files := newRoot(world, readerRoot, 0)
-	files[readerFile] = fmt.Sprintf("data \"terraform_remote_state\" \"db\" {\n  backend = \"local\"\n  config  = { path = %q }\n}\n", filepath.Join(world, stateFile(upstreamRoot))) +
-		resource("record", fmt.Sprintf(`replace(data.terraform_remote_state.db.outputs.disk, "%s/disk", %q)`, upstreamRoot, readResource))
+	files[readerFile] = readerText(world, fmt.Sprintf(`replace(data.terraform_remote_state.db.outputs.disk, "%s/disk", %q)`, upstreamRoot, readResource))
 	return files
 }
+
+func readerText(world, value string) string {
+	const remoteState = "data \"terraform_remote_state\" \"db\" {\n  backend = \"local\"\n  config  = { path = %q }\n}\n"
+	return fmt.Sprintf(remoteState, filepath.Join(world, stateFile(upstreamRoot))) + resource("record", value)
+}
+
+// passOutputOn has the upstream output only the version of its disk, which the reader then uses without computing.
+func (w *serverWorld) passOutputOn(files checkout) {
+	files[outputFile] = versionOutput
+	files[readerFile] = readerText(w.dir, `"`+readResource+`=${data.terraform_remote_state.db.outputs.disk}"`)
+	// The outputs come first in a state.
+	state := strings.Replace(string(w.read(stateFile(upstreamRoot))), upstreamRoot+"/disk=0", "0", 1)
+	w.write(".", checkout{stateFile(upstreamRoot): state})
+}
+
+// showsReader reports whether the note of a change to the upstream must show what follows for the reader.
+func (h serverHistory) showsReader() bool { return h.has(withKnownOutput) || h.has(withPreview) }
 
 // readerInput returns the value that the reader has once it has followed its upstream, or "" without a reader.
 func (c checkout) readerInput() input {

@@ -120,6 +120,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	} else {
 		w.check(os.Remove(w.path(stateFile(readerRoot))))
 	}
+	if w.history.has(withPreview) {
+		w.passOutputOn(files)
+	}
 	if !w.history.has(withTenants) {
 		w.check(os.Remove(w.path(stateFile(firstTenant))))
 	}
