@@ -137,6 +137,9 @@ func (in Input) toApprove(what string, o Offer) string {
 	if in.whyNobody() != "" {
 		return in.waiveRules(o)
 	}
+	if in.deniesAll(o) {
+		return strings.TrimLeft(in.needsList(o.wording()), "\n")
+	}
 	then := in.afterApproval(o)
 	if so := in.Report.Approval.Partial; len(so) > 0 {
 		then = " So far: " + nameList(people(so), 10) + "." + then

@@ -58,7 +58,10 @@ func TestADenialThatNobodyCanWaiveAsksForNothing(t *testing.T) {
 		in.Ask.Missing = []gate.Need{{Member: "prod-app", Rule: "open", Denied: true, Owners: []string{owner}, Count: 1}}
 		_, status := StatusOf(in, false)
 		mention := Stopped(in, []Stop{{Roots: []string{"prod-app"}}}, "dana", "")
-		for text, step := range map[string]string{status: "or waive it", nextStep(in): "have the denial waived", mention: "waits for a waiver"} {
+		steps := map[string]string{
+			status: "or waive it", nextStep(in): "have the denial waived", mention: "waits for a waiver", Render(in, 65_536): "chant approve",
+		}
+		for text, step := range steps {
 			if strings.Contains(text, step) != asks {
 				t.Errorf("if %s can waive it: got %q", owner, text)
 			}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
@@ -52,6 +53,27 @@ func (in Input) deniedForGood() (members []string) {
 		}
 	}
 	return members
+}
+
+// deniesAll reports whether each root that an offer changes has a denial which nobody can waive, so that approving it
+// would let nothing apply.
+func (in Input) deniesAll(o Offer) bool {
+	denied := map[string]bool{}
+	for _, n := range in.unmet() {
+		denied[n.Member] = denied[n.Member] || n.Final()
+	}
+	changed := changedRoots(o.plan)
+	return len(changed) > 0 && !slices.ContainsFunc(changed, func(root string) bool { return !denied[root] })
+}
+
+func changedRoots(r report.Report) (roots []string) {
+	for _, m := range r.Members {
+		changesEntries := r.ChangeSet != nil && slices.ContainsFunc(r.ChangeSet.EntriesOf(m.Member), changes.Changing)
+		if changesEntries || r.Details[m.Member].Changes() {
+			roots = append(roots, m.Member)
+		}
+	}
+	return roots
 }
 
 // hasQuorum reports whether the plan has enough approvals, and lacks only owners or waivers.

@@ -168,7 +168,7 @@ func (in Input) listsLine() bool {
 func (p Pull) approveBlock(budget int) string {
 	asking := p.where(func(at Place) bool {
 		_, asks := AskedLine(at.Input)
-		return asks && at.listsLine() && !at.Report.Digest.IsZero()
+		return asks && at.listsLine() && !at.Report.Digest.IsZero() && !at.deniesAll(at.mainOffer())
 	})
 	typed := slices.DeleteFunc(slices.Clone(asking), func(at Place) bool { return at.ByReview })
 	reviewed := slices.DeleteFunc(asking, func(at Place) bool { return !at.ByReview })

@@ -181,6 +181,10 @@ func rootsBlock(in Input) string {
 			b.WriteString(" too few approvers are left without its authors.\n\n")
 			continue
 		}
+		if in.deniesAll(o) {
+			b.WriteString(" nobody can waive its denial.\n\n")
+			continue
+		}
 		line += "\n"
 		if in.hasButtons() {
 			b.WriteString(" " + in.reviewLink(gate.Gate))

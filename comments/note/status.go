@@ -80,6 +80,8 @@ func WithObstacles(in Input, state, description string) (newState, newDescriptio
 		if open {
 			state = Failure
 		}
+	case len(in.varying()) > 0:
+		description = WithHint("values differ in every plan of "+strings.Join(slices.Sorted(maps.Keys(in.varying())), ", "), "add `volatile`, see the note")
 	case len(owners) > 0:
 		description = WithHint(description, unmarked("needs owner "+nameList(people(owners), 2)))
 	}

@@ -30,5 +30,8 @@ func TestANoteWithAVaryingValuePromisesNoApply(t *testing.T) {
 		if strings.Contains(body, c.promise) || !strings.Contains(nextStep(c.in), "`volatile`") || !strings.Contains(body, "`chant.config.json`: `"+block+"`") {
 			t.Errorf("%s:\n%s", name, body)
 		}
+		if _, status := StatusOf(c.in, true); !strings.HasPrefix(status, "values differ in every plan of net") {
+			t.Errorf("%s: the status is %q", name, status)
+		}
 	}
 }

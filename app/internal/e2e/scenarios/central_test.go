@@ -443,8 +443,8 @@ var centralCases = map[string]struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 		w.restart(strings.Replace(w.settings, "warnOnly: true, ", "", 1))
-		if body := w.noted(later, "prod", "Change the plan. Nobody can waive this."); waiveLine.MatchString(body) {
-			w.t.Errorf("the note offers a waiver:\n%s", body)
+		if body := w.noted(later, "prod", "Change the plan. Nobody can waive this."); waiveLine.MatchString(body) || strings.Contains(body, "chant approve") {
+			w.t.Errorf("the note offers a waiver or an approval:\n%s", body)
 		}
 	}},
 }
