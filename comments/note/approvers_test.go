@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/credit"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -80,6 +82,22 @@ func TestAWaitingRoundCountsAndListsEachChangeOnce(t *testing.T) {
 	for _, address := range []string{"queue.a", "queue.b"} {
 		if n := strings.Count(body, "**destroy** `"+address+"`"); n != 1 {
 			t.Errorf("%s is listed %d times:\n%s", address, n, body)
+		}
+	}
+}
+
+func TestANoteSaysWhoRevoked(t *testing.T) {
+	t.Parallel()
+	const revoked = "the approval was revoked by carol"
+	open := estate(t)
+	open.Report.Approval.Rejected = []gate.Rejection{{Approver: "bob", Digest: open.Report.Digest, Code: gate.CodeRevoked, Message: revoked}}
+	frozen := greenApply(t)
+	frozen.Report.Status = report.Waiting
+	frozen.Report.Members[0].Cause = record.Frozen
+	frozen.Report.Green.Cover = []report.Cover{{Member: frozen.Report.Members[0].Member, Status: report.Uncovered, Code: cover.CodeInvalid, Reason: revoked}}
+	for phase, in := range map[Phase]Input{PhaseApproval: open, PhaseHeld: frozen} {
+		if body := RenderPull(pullOf([]Input{in}, phase), 65_536); !strings.Contains(body, revoked) {
+			t.Errorf("%s:\n%s", phase, body)
 		}
 	}
 }

@@ -31,5 +31,11 @@ func uncoveredNotice(r report.Report) []string {
 	if len(roots) == 0 {
 		return nil
 	}
-	return []string{"**" + capital(subjects(roots)) + "also needs an approval**, so it will not apply by itself. This note will have the line once nothing else stops it."}
+	notice := "**" + capital(subjects(roots)) + "also needs an approval**, so it will not apply by itself. This note will have the line once nothing else stops it."
+	for _, c := range r.Green.Cover {
+		if c.Code == cover.CodeInvalid && slices.Contains(roots, c.Member) { // it had one, so say what became of that
+			return []string{notice + " For " + Inline(c.Member) + ", " + uncoveredReason(c) + "."}
+		}
+	}
+	return []string{notice}
 }

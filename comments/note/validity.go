@@ -52,7 +52,7 @@ func whyNotApproved(in Input) string {
 
 // notCounted says why the newest approval of a plan by someone does not count, unless the rest of the note says so.
 func notCounted(r report.Report, line report.Line) string {
-	obvious := []gate.Code{gate.CodeRevoked, gate.CodeSuperseded, gate.CodeOtherDigest, gate.CodeOtherSources, gate.CodeTooFew, gate.CodeByMerge, gate.CodeNoOwner, gate.CodeDenied}
+	obvious := []gate.Code{gate.CodeSuperseded, gate.CodeOtherDigest, gate.CodeOtherSources, gate.CodeTooFew, gate.CodeByMerge, gate.CodeNoOwner, gate.CodeDenied}
 	for _, x := range r.Approval.Rejected {
 		if digest.Same(x.Digest, line.Digest) && !slices.Contains(obvious, x.Code) {
 			return " Not counted: " + shortenText(strings.TrimSuffix(x.Message, "."), 300) + "."

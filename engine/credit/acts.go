@@ -16,6 +16,7 @@ type Verb string
 // The verbs.
 const (
 	Approved Verb = "approved after the merge"
+	Revoked  Verb = "approvals revoked"
 	Frozen   Verb = "frozen"
 	Unfrozen Verb = "unfrozen"
 	Retried  Verb = "retried"
@@ -41,10 +42,10 @@ func (all Roots) LaterOps() (ops []string) {
 }
 
 // Acts returns what was done to the merge's roots since it merged, oldest first. lines are the environment's lines in the
-// gate files of [Roots.LaterOps].
+// gate files of its pull request and of [Roots.LaterOps].
 func (all Roots) Acts(merged time.Time, freezes []record.FreezeAct, lines []gate.Record) (acts []Act) {
 	for _, c := range all {
-		for _, act := range slices.Concat(c.freezes(merged, freezes), c.laterApprovals(lines), c.retries()) {
+		for _, act := range slices.Concat(c.freezes(merged, freezes), c.laterApprovals(lines), revocations(merged, lines), c.retries()) {
 			if !act.At.IsZero() && !slices.Contains(acts, act) {
 				acts = append(acts, act)
 			}
@@ -75,11 +76,26 @@ func (c Credit) laterApprovals(lines []gate.Record) (acts []Act) {
 			atGate := a.Gate == "" || a.Gate == line.Gate
 			return a.Op == line.Op && atGate && slices.Contains(a.By, line.ResolvedBy)
 		})
-		if used && line.IsResolution() && line.Waives == "" {
+		if used && !isOfPull(line) && line.IsResolution() && line.Waives == "" {
 			acts = append(acts, Act{At: parseTime(line.Timestamp), Verb: Approved, By: line.ResolvedBy})
 		}
 	}
 	return acts
+}
+
+func revocations(merged time.Time, lines []gate.Record) (acts []Act) {
+	for _, line := range lines {
+		at := parseTime(line.Timestamp)
+		if line.RevokedBy != "" && isOfPull(line) && !at.Before(merged) {
+			acts = append(acts, Act{At: at, Verb: Revoked, By: line.RevokedBy})
+		}
+	}
+	return acts
+}
+
+func isOfPull(line gate.Record) bool {
+	_, _, ofPull := project.PullOf(line.Op)
+	return ofPull
 }
 
 func (c Credit) retries() (acts []Act) {

@@ -140,8 +140,9 @@ func TestTheActsSinceAMerge(t *testing.T) {
 	lines := []gate.Record{
 		{Op: "green-1", ResolvedBy: "cat", Timestamp: at}, {Op: "green-1", ResolvedBy: "unused", Timestamp: at},
 		{Op: "green-1", ResolvedBy: "cat", Waives: "f", Timestamp: gate.Timestamp(minute(2))},
+		{Op: "pr-1", RevokedBy: "before", Timestamp: gate.Timestamp(minute(0))}, {Op: "pr-1", RevokedBy: "dan", Timestamp: gate.Timestamp(minute(5))},
 	}
-	want := []Act{{minute(2), Unfrozen, "eve"}, {minute(3), Approved, "cat"}, {minute(6), Retried, ""}}
+	want := []Act{{minute(2), Unfrozen, "eve"}, {minute(3), Approved, "cat"}, {minute(5), Revoked, "dan"}, {minute(6), Retried, ""}}
 	if got := all.Acts(minute(1), freezes, lines); !slices.Equal(got, want) || !slices.Equal(all.LaterOps(), []string{"green-1"}) {
 		t.Errorf("got %v at %v, want %v", got, all.LaterOps(), want)
 	}

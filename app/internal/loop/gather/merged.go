@@ -115,11 +115,11 @@ func (m *merge) acts(credits credit.Roots) []credit.Act {
 	}
 	env, _ := repository.ReadHolds(m.snap, m.prefix(), m.at.Env.Name)
 	var lines []gate.Record
-	for _, op := range credits.LaterOps() {
+	for _, op := range append(credits.LaterOps(), project.OpPull(m.change.Number, m.at.Project)) {
 		own, _ := guards.GateLines(m.snap, m.prefix(), op)
 		lines = append(lines, own...)
 	}
-	elsewhere := func(line gate.Record) bool { return line.Environment != m.at.Env.Name }
+	elsewhere := func(line gate.Record) bool { return line.Environment != "" && line.Environment != m.at.Env.Name }
 	return credits.Acts(m.change.MergedAt, env.Holds.Acts, slices.DeleteFunc(lines, elsewhere))
 }
 
