@@ -80,7 +80,7 @@ func (p memberPlan) withTemplates(b standin.Bindings) memberPlan {
 		if p.templates[address] == nil {
 			p.templates[address] = map[string]value{}
 		}
-		p.templates[address][v.Path] = value{known: b.Fill(v.After), unknown: v.Unknown}
+		p.templates[address][v.Path] = value{known: b.Fill(v.After), unknown: v.Unknown, standIns: p.preview().StandIns}
 	}
 	return p
 }

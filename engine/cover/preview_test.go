@@ -89,3 +89,16 @@ func TestAPreviewNeedsAValueThatAnApplyProduced(t *testing.T) {
 		t.Error("two previews that look alike can be approved by one line")
 	}
 }
+
+func TestAReasonGivesNoStandInAsAValue(t *testing.T) {
+	t.Parallel()
+	const ids = `["m", "<new>"]`
+	for fresh, want := range map[string]string{
+		`"<new>"`: "is known only after apply now", `"via <new>"`: `is "via (known after apply)" now`, ids: `is ["m","(known after apply)"] now`,
+	} {
+		v := ByApproved(readerPlan(t, route("x", `"old <new>"`), ids), readerPlan(t, route("x", fresh), ids), nil).Members[0]
+		if !strings.Contains(v.Reason, want) || strings.Contains(v.Reason, "new") {
+			t.Errorf("for %s, got %q", fresh, v.Reason)
+		}
+	}
+}

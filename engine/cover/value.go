@@ -5,11 +5,16 @@ import (
 	"strconv"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform/standin"
 )
 
 // value is a planned value. unknown has the same shape, down to true at each unknown leaf. In a preview, filled marks
 // in the same way the leaves that were shown as unknown, including those that now have a value in place of a stand-in.
-type value struct{ known, unknown, filled digest.Value }
+type value struct {
+	known, unknown, filled digest.Value
+	// standIns are those of the preview, which a message must not give as real values.
+	standIns standin.Set
+}
 
 // open counts the leaves that were not shown. They decide an element's place in a set.
 func (v value) open() int { return max(countUnknown(v.unknown), countUnknown(v.filled)) }
@@ -24,10 +29,26 @@ func (v value) hasParts() bool {
 }
 
 func (v value) String() string {
+	v.known, v.unknown = v.standIns.Show(v.known, v.unknown)
 	if v.isUnknown() {
 		return "known only after apply"
 	}
-	return shown(v.known)
+	return shown(withUnknowns(v.known, v.unknown))
+}
+
+// withUnknowns returns a value with words in place of the unknown items of a list, which are otherwise null.
+func withUnknowns(known, unknown digest.Value) digest.Value {
+	if known.Kind() != digest.Array {
+		return known
+	}
+	items := make([]digest.Value, known.Len())
+	for i := range items {
+		items[i] = known.At(i)
+		if is, _ := unknown.At(i).Bool(); is {
+			items[i] = digest.StringOf(standin.Unknown)
+		}
+	}
+	return digest.ArrayOf(items...)
 }
 
 // part is the value under an object's key or a list's index. A part of an unknown value is unknown.
@@ -38,10 +59,12 @@ func (v value) part(key string) value {
 	if i, err := strconv.Atoi(key); err == nil && v.known.Kind() == digest.Array {
 		return v.at(i)
 	}
-	return value{v.known.Get(key), v.unknown.Get(key), v.filled.Get(key)}
+	return value{v.known.Get(key), v.unknown.Get(key), v.filled.Get(key), v.standIns}
 }
 
-func (v value) at(i int) value { return value{v.known.At(i), v.unknown.At(i), v.filled.At(i)} }
+func (v value) at(i int) value {
+	return value{v.known.At(i), v.unknown.At(i), v.filled.At(i), v.standIns}
+}
 
 // keysWith lists the keys or indexes that either value has.
 func (v value) keysWith(other value) []string {

@@ -53,6 +53,21 @@ func PreviewOf(plan, marked digest.Value, standIns standin.Set) (_ *Preview, ok 
 	return p, ok
 }
 
+// AddPreview adds the known parts of the values that contain a stand-in, such as the text around it.
+func (d *Details) AddPreview(p *Preview) {
+	for _, v := range p.Values {
+		partial := PartialValue{Address: v.Address, Path: v.Path}
+		if v.Address == OutputsAddress {
+			partial.Address = "output." + v.Path
+		}
+		partial.After, partial.Unknown = p.StandIns.Show(v.After, v.Unknown)
+		d.Partial = slices.DeleteFunc(d.Partial, func(old PartialValue) bool { return old.Address == partial.Address && old.Path == v.Path })
+		if !partial.After.IsNull() {
+			d.Partial = append(d.Partial, partial)
+		}
+	}
+}
+
 // WithoutStandIns returns a plan in which each new value that contains a stand-in is known only after apply.
 func WithoutStandIns(plan digest.Value, standIns standin.Set) digest.Value {
 	if len(standIns) == 0 {

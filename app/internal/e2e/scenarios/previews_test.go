@@ -57,9 +57,11 @@ resource "terraform_data" "route" {
   input    = "via ${each.key}"
 }
 resource "terraform_data" "group" { input = { set = toset(net.ids), map = net.by_name } }
+resource "terraform_data" "policy" { input = jsonencode({ Action = "s3:*", Resource = net.ids }) }
 output "seen" { value = net.by_name }`)["roots/b/main.tf"]
 	p := w.open(w.forge.User("bob"), "subnets", files)
-	w.noted(p, "prod", "(known after apply)")
+	w.noted(p, "prod", `"via (known after apply)"`)
+	w.noted(p, "prod", `"Action": "s3:*"`)
 	w.say(p, remark{"alice", code(w, p, "prod"), counted("")})
 	w.merge(p)
 	w.noted(p, "prod", ": applied")

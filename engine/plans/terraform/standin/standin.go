@@ -88,39 +88,6 @@ func (s Set) isInScalarOrKey(v digest.Value) bool {
 	return slices.ContainsFunc(v.Keys(), s.inText)
 }
 
-// Hide makes the parts of a planned value that contain a stand-in unknown. unknown is a tree of the value's shape with
-// true at each unknown part, as in Terraform's plans. A map is hidden as a whole if a key contains one.
-func (s Set) Hide(value, unknown digest.Value) (shown, nowUnknown digest.Value) {
-	switch {
-	case s.isInScalarOrKey(value):
-		return digest.NullValue(), digest.BoolOf(true)
-	case !s.In(value):
-		return value, unknown
-	case value.Kind() == digest.Array:
-		return s.hideInArray(value, unknown)
-	}
-	values := fieldsOf(value)
-	marks := fieldsOf(unknown)
-	for key, field := range values {
-		if s.In(field) {
-			values[key], marks[key] = s.Hide(field, unknown.Get(key))
-		}
-	}
-	return digest.ObjectOf(values), digest.ObjectOf(marks)
-}
-
-func (s Set) hideInArray(value, unknown digest.Value) (shown, nowUnknown digest.Value) {
-	values := make([]digest.Value, value.Len())
-	marks := make([]digest.Value, value.Len())
-	for i := range values {
-		values[i], marks[i] = s.Hide(value.At(i), unknown.At(i))
-		if marks[i].IsAbsent() {
-			marks[i] = digest.BoolOf(false)
-		}
-	}
-	return digest.ArrayOf(values...), digest.ArrayOf(marks...)
-}
-
 func fieldsOf(object digest.Value) map[string]digest.Value {
 	fields := map[string]digest.Value{}
 	for i, key := range object.Keys() {

@@ -72,6 +72,20 @@ func TestHide(t *testing.T) {
 	}
 }
 
+func TestShow(t *testing.T) {
+	t.Parallel()
+	for _, c := range [][4]string{
+		{`"allow * on <1>, <2>"`, ``, `"allow * on (known after apply), (known after apply)"`, `false`},
+		{`["<1>",40001,"port 40001","id-a40001"]`, ``, `[null,null,"port (known after apply)","id-a40001"]`, `[true,true,false,false]`},
+		{`{"id":null,"tags":{"<2>":"x"}}`, `{"id":true}`, `{"id":null,"tags":{"<2>":"x"}}`, `{"id":true,"tags":{}}`},
+	} {
+		shown, unknown := standIns.Show(value(t, c[0]), value(t, c[1]))
+		if !shown.Equal(value(t, c[2])) || !unknown.Equal(value(t, c[3])) {
+			t.Errorf("Show(%s) = %s, %s; want %s, %s", c[0], shown, unknown, c[2], c[3])
+		}
+	}
+}
+
 func TestBind(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ template, actual, filled string }{

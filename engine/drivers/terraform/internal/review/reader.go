@@ -60,7 +60,7 @@ func (r Reader) Describe(p engine.Planned, plan digest.Value, downloads []plans.
 	return p, r.addPreview(plan, standIns, &p)
 }
 
-// addPreview stores in p's evidence the values of a plan that contain stand-ins.
+// addPreview stores in p the values of a plan that contain stand-ins.
 func (r Reader) addPreview(plan digest.Value, standIns standin.Set, p *engine.Planned) error {
 	hidden, _ := secrets.Hide(plan, secrets.WithFormer(plan, r.Secrets, r.Target))
 	preview, ok := plans.PreviewOf(hidden, r.conceal(withUnmarked(hidden, unmarkedSecrets(plan)), false), standIns)
@@ -68,6 +68,7 @@ func (r Reader) addPreview(plan digest.Value, standIns standin.Set, p *engine.Pl
 		return noPreview("a sensitive value")
 	}
 	p.Evidence.Preview = preview
+	p.Details.AddPreview(preview)
 	return nil
 }
 

@@ -27,10 +27,9 @@ func StandInsOf(t engine.Target) (all standin.Set) {
 
 // StandInsAsUnknown returns what turns the stand-ins in the text of a plan into Terraform's words for an unknown value.
 func StandInsAsUnknown(t engine.Target) *strings.Replacer {
-	const unknown = "(known after apply)"
 	var pairs []string
 	for _, text := range StandInsOf(t).Texts() {
-		pairs = append(pairs, `"`+text+`"`, unknown, text, unknown)
+		pairs = append(pairs, `"`+text+`"`, standin.Unknown, text, standin.Unknown)
 	}
 	return strings.NewReplacer(pairs...)
 }
