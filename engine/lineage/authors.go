@@ -143,9 +143,9 @@ func listing(r rootstate.Range, part Part) (from []record.Merge) {
 	return from
 }
 
-// takesBack reports whether effect destroys an object that the earlier effect was to create, as after a failed apply.
+// takesBack reports whether effect destroys an object that the earlier effect was to create or keep.
 func takesBack(effect, earlier string) bool {
-	return strings.HasPrefix(effect, string(changeset.Delete)) && strings.HasPrefix(earlier, string(changeset.Create))
+	return strings.HasPrefix(effect, string(changeset.Delete)) && !strings.HasPrefix(earlier, string(changeset.Delete))
 }
 
 // unlisted returns the unapplied merges that changed a root, and whose records list no changes.

@@ -83,7 +83,7 @@ func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
 		"tainted":                  {entry(create, "1"), entry(replace, "1"), failed, "inherited"},
 		"half replaced":            {entry(replace, "1"), entry(create, "1"), failed, "inherited"},
 		"another value":            {entry(create, "1"), entry(create, "2"), failed, "shared"},
-		"removed":                  {entry(create, "1"), entry(changeset.Delete, "1"), failed, "shared"},
+		"removed":                  {entry(create, "1"), entry(changeset.Delete, "1"), failed, "own"},
 		"edited after it applied":  {entry(create, "1"), entry(changeset.Update, "2"), failedRun("create", record.OutcomeApplied, ""), "own"},
 	} {
 		approved := cover.Side{Doc: &changeset.Document{Entries: []changeset.Entry{tt.then}}}
@@ -103,6 +103,15 @@ func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
 		if got != tt.want {
 			t.Errorf("%s: got %s", name, got)
 		}
+	}
+}
+
+func TestADestroyIsNotFromAnEarlierUpdate(t *testing.T) {
+	t.Parallel()
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
+	r.Merges[0].Own.Set("app", "x", "delete 2")
+	if pulls, _ := lineage.Pulls(r, lineage.Part{Root: "app", Name: "x"}); !slices.Equal(pulls, []int{2}) {
+		t.Errorf("the destroy is credited to %v", pulls)
 	}
 }
 
