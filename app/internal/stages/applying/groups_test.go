@@ -33,6 +33,15 @@ func TestAValueFromWithinAGroupHasNotMoved(t *testing.T) {
 	}
 }
 
+func TestARoundNamesOnlyTheOutputsThatWereUnknown(t *testing.T) {
+	t.Parallel()
+	earlier := &planning.PlannedMember{Unknown: []project.Read{{Component: "net", Output: "subnets"}}}
+	now := &planning.PlannedMember{Reads: []run.InputRead{{From: "net", Output: "subnets", Hash: "a"}, {From: "net", Output: "vpc", Hash: "b"}}}
+	if got := knownToDiffer(movedSince(now, earlier), earlier); len(got) != 1 || got[0].Output != "subnets" {
+		t.Errorf("got %v", got)
+	}
+}
+
 // A root that had no plan at first needs a round, even if it is later planned in a group. The outputs that it read are
 // compared with those of every earlier plan.
 func TestReadsOfEveryEarlierPlanAreCompared(t *testing.T) {

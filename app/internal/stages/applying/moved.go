@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -40,7 +41,7 @@ func (a *Apply) moved(again *planning.PlanSet) map[string][]run.InputRead {
 	if again != nil {
 		for name, m := range again.Members {
 			for _, earlier := range a.plansOf(name) {
-				add(name, movedSince(m, earlier))
+				add(name, knownToDiffer(movedSince(m, earlier), earlier))
 			}
 		}
 	}
@@ -91,6 +92,18 @@ func movedSince(m *planning.PlannedMember, earlier *planning.PlannedMember) []ru
 		}
 	}
 	return out
+}
+
+// knownToDiffer leaves out the reads of a root that had no plan, except those that it waited for. The others have no
+// earlier value to compare with.
+func knownToDiffer(moved []run.InputRead, earlier *planning.PlannedMember) []run.InputRead {
+	awaited := slices.DeleteFunc(slices.Clone(moved), func(r run.InputRead) bool {
+		return !slices.ContainsFunc(earlier.Unknown, func(u project.Read) bool { return u.Component == r.From && u.Output == r.Output })
+	})
+	if len(earlier.Reads) > 0 || len(awaited) == 0 {
+		return moved
+	}
+	return awaited
 }
 
 // readsWithin reports whether a root was planned in one group with the root whose output it reads.
