@@ -210,7 +210,7 @@ func (o Offer) besideLine(planURL string) string {
 	if rest := len(o.plan.Members) - shownRoots; rest > 0 {
 		roots = append(roots, fmt.Sprintf("and %d more", rest))
 	}
-	text := "\nThe line approves the plan and the code of " + strings.Join(roots, "; ") + ".\n\n"
+	text := "\nAn approval is of the plan and the code of " + strings.Join(roots, "; ") + ".\n\n"
 	text += o.everyName().render(askedRoom, planURL) + diffOf(o.plan.ChangeSet, o.plan.Details, askedRoom).text
 	return strings.TrimRight(text, "\n") + "\n"
 }
