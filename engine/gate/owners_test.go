@@ -156,3 +156,22 @@ func TestAWaiverAtARelatedGate(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOwnerOfAPullRequestHasNotApprovedItsHotfix(t *testing.T) {
+	t.Parallel()
+	plan := twoRoots(t, changeset.Update, "1", "1")
+	needs := plan.Needs([]project.Rule{{Name: "data", Roots: []string{"db"}, Approvers: []string{"dba"}, MinApprovals: 1}})
+	approval := func(op, name, who string) []gate.Record {
+		return []gate.Record{{Op: op, Gate: name, ResolvedBy: who, PlanDigest: plan.Doc.Digest, Sources: plan.Hash(), Timestamp: gate.Timestamp(time.Unix(1, 0))}}
+	}
+	for name, want := range map[string]gate.Code{"g": "", project.HotfixGate("g", "db"): gate.CodeNoOwner} {
+		q := gate.Query{Op: "green-1", Gate: name, Digest: plan.Doc.Digest}
+		q.Related.OnPull = func(gate.Record) bool { return true }
+		owners := gate.Owners{
+			Asked: gate.Record{Sources: plan.Hash()}, Needs: needs, NeedsOf: func(gate.Record) []gate.Need { return needs }, Related: approval("pr-1", "g", "dba"),
+		}
+		if v := gate.Decide(q, gate.Facts{Plan: &plan, Lines: approval(q.Op, name, "alice"), Owners: owners}); v.Code != want {
+			t.Errorf("at %s: got %+v, want %q", name, v.Reason, want)
+		}
+	}
+}

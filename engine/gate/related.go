@@ -26,16 +26,19 @@ func (q Query) relatedActs(f Facts) (acts []Record) {
 			continue
 		}
 		revoked := slices.ContainsFunc(f.Owners.Related, func(l Record) bool { return l.revokes(l.Op, l.Gate, q.Env) && l.Timestamp >= r.Timestamp })
-		if !revoked && q.Related.admits(r) {
+		if !revoked && q.admits(r) {
 			acts = append(acts, r)
 		}
 	}
 	return acts
 }
 
-func (rel Related) admits(r Record) bool {
+func (q Query) admits(r Record) bool {
 	if _, _, ofPull := project.PullOf(r.Op); !ofPull || r.Waives != "" {
 		return true
 	}
-	return rel.OnPull != nil && rel.OnPull(r)
+	if project.IsHotfixGate(q.Gate) { // the owner has agreed to the change, but not to skipping its trial
+		return false
+	}
+	return q.Related.OnPull != nil && q.Related.OnPull(r)
 }
