@@ -39,6 +39,7 @@ func TestCommentJobOnAnOpenPullRequest(t *testing.T) {
 	w.say("alice", p, line)
 	read("success", ": approved by `alice`")
 	w.say("bob", p, "chant revoke")
+	waiting = strings.Replace(waiting, "(wrote the change).", "(wrote the change). Not counted: the approval was revoked by bob.", 1)
 	read("pending", waiting)
 
 	// The approval is for the head that the note showed, even if the next has the same digest.

@@ -37,10 +37,7 @@ func TestAWSEstate(t *testing.T) {
 	w.approved(p)
 	sha := w.merge(p, "squash")
 	w.green(sha)
-	// The new ARN is known only after platform applies, so the reader waits for a round.
-	round := w.line(p, "green-"+sha[:12])
-	wantDeployed(t, aws, "dev", "dev-events", "hello")
-	w.says("alice", p, round)
+	// The new ARN is known only after platform applies, and the review covers the reader's preview.
 	w.status(sha, "chant/apply@dev", "success", "applied")
 	wantDeployed(t, aws, "dev", "dev-orders", "welcome")
 
