@@ -37,7 +37,7 @@ func readerText(world, value string) string {
 }
 
 // passOutputOn has the upstream output only the version of its disk, which the reader then uses without computing.
-func (w *serverWorld) passOutputOn(files checkout) {
+func passOutputOn(w *serverWorld, files checkout) {
 	files[outputFile] = versionOutput
 	files[readerFile] = readerText(w.dir, `"`+readResource+`=${data.terraform_remote_state.db.outputs.disk}"`)
 	// The outputs come first in a state.

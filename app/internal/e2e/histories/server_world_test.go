@@ -121,7 +121,7 @@ func (w *serverWorld) adopt(s *serverSuite) {
 		w.check(os.Remove(w.path(stateFile(readerRoot))))
 	}
 	if w.history.has(withPreview) {
-		w.passOutputOn(files)
+		passOutputOn(w, files)
 	}
 	if !w.history.has(withTenants) {
 		w.check(os.Remove(w.path(stateFile(firstTenant))))
