@@ -145,6 +145,16 @@ func TestRootsAdvanceSeparately(t *testing.T) {
 			e.check(e.approveRoot("alice", "", e.ends(3, "11112")))
 			e.ends(0, "11122")
 		},
+		"a second approval stays at its gate, although the root's own gate has had the same plan": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.mergeUnapproved(2, rootC, "1", "2")
+			e.check(e.approveRoot("alice", "c", e.ends(3, "11111")))
+			line := e.ends(3, "11112").Report.Rounds[0].Line()
+			e.check(e.approveLine("carol", line))
+			if second, err := e.tryApprove(line.Op, line.Digest, approving.HandApproval{}); err != nil || second.Line.Gate != line.Gate {
+				e.t.Errorf("it is recorded at %q, want %s: %v", second.Line.Gate, line.Gate, err)
+			}
+		},
 		"a revert of a root that is ahead is planned, and its old approval is used up": inSoak(func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			e.mergeApproved(2, rootC, "1", "2")

@@ -95,6 +95,9 @@ func (in HandApproval) gateOfPlan(snap *ledger.Snapshot, lines []gate.Record) (s
 		}
 		return a.Gate, err
 	}
+	if asksFor(lines, a) {
+		return a.Gate, nil
+	}
 	asked, err := in.askedAt(snap, lines, a.Act, time.Time{})
 	for _, line := range asked {
 		if digest.Same(line.Digest, a.Digest) {
@@ -102,6 +105,16 @@ func (in HandApproval) gateOfPlan(snap *ledger.Snapshot, lines []gate.Record) (s
 		}
 	}
 	return a.Gate, err
+}
+
+// asksFor reports whether an approval's own gate last asked for its digest. Earlier approvals do not matter, because they
+// may be too few, or by someone who may not approve.
+func asksFor(lines []gate.Record, a gate.Approval) bool {
+	pending := gate.Waiting(slices.DeleteFunc(slices.Clone(lines), gate.Record.IsResolution), time.Time{})
+	return slices.ContainsFunc(pending, func(r gate.Record) bool {
+		inEnv := a.Env == "" || r.Environment == a.Env
+		return inEnv && r.Gate == a.Gate && digest.Same(r.PlanDigest, a.Digest)
+	})
 }
 
 // anotherWaits returns the refusal that names the plan which waits, and the command that approves it.
