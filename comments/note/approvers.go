@@ -16,7 +16,10 @@ func (in Input) everyApprover() []string {
 	if byMerge(r) {
 		return nil
 	}
-	all := slices.Concat(in.ownApprovers(), r.Approval.Partial)
+	all := in.ownApprovers()
+	if _, waits := in.waiting(); waits || !in.Story.Merged { // otherwise the run's open gate has only other merges
+		all = slices.Concat(all, r.Approval.Partial)
+	}
 	return lists.Without(lists.Union(nil, people(all)), []string{gate.Nobody})
 }
 
