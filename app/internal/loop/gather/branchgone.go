@@ -1,14 +1,17 @@
 package gather
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -107,9 +110,26 @@ func FollowRename(ctx context.Context, client *repository.Client, change *engine
 	if err := errors.Join(boundErr, err); err != nil {
 		return "", err
 	}
-	if repository.IndexOf(line, change.MergeCommit) < 0 || !b.HasEnvs() {
-		return "", repository.ErrGone
+	hasMerge := repository.IndexOf(line, change.MergeCommit) >= 0
+	// Until the declaration has the new name, no record guides the mainline, and a fast-forward can make it skip the merge.
+	if !hasMerge && b.HasEnvs() && declaresBranch(b, change.BaseBranch) {
+		hasMerge, err = hasCommit(ctx, client, tip, change.MergeCommit)
+	}
+	if !hasMerge || !b.HasEnvs() {
+		return "", cmp.Or(err, repository.ErrGone)
 	}
 	change.BaseBranch = branch
 	return tip, nil
+}
+
+// hasCommit reports whether a commit is an ancestor of tip. The clone may lack one whose branch was deleted.
+func hasCommit(ctx context.Context, client *repository.Client, tip, commit string) (bool, error) {
+	if _, err := client.Clone.Resolve(ctx, commit); errors.Is(err, git.ErrUnknownRevision) {
+		return false, nil
+	}
+	return client.Clone.IsAncestor(ctx, commit, tip)
+}
+
+func declaresBranch(b repository.Bound, branch string) bool {
+	return slices.ContainsFunc(b.Envs(""), func(env project.Env) bool { return env.Branch == branch })
 }
