@@ -265,6 +265,9 @@ func (w creditJudge) judgeRootPages(rows []listedChange) *fault {
 			continue
 		}
 		for line := range strings.Lines(string(plainText(strings.ReplaceAll(w.server.get(pathOf(root.URL)), "</td>", " ")))) {
+			if strings.Contains(line, " Apply of #") { // a run, with the authors of all its roots
+				continue
+			}
 			var known []string
 			for _, c := range rows {
 				if c.root == root.Name && strings.Contains(line, c.address+" ") && strings.Contains(line, fmt.Sprintf("#%d ", c.number)) {

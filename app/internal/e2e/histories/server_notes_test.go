@@ -14,7 +14,7 @@ type sight string
 
 var (
 	addedInput      = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?(?:input|value): +` + inputPattern)
-	previewedRecord = regexp.MustCompile(`(?m)^~ terraform_data.record\n-.*\n\+ +input: .*known after apply`)
+	previewedRecord = regexp.MustCompile(`(?m)^~ terraform_data.record\n-.*\n\+ +input: "prod-dns/record=\(known after apply`)
 	removedValue    = regexp.MustCompile(`(?m)^- +(?:\[[^\]]+\] )?value: +` + inputPattern)
 	earlierRead     = regexp.MustCompile(`(?m)^For (.*), an earlier plan read the cloud (?:at|between) \d`)
 	linkedRun       = regexp.MustCompile(`/(?:plans|runs)/\d+`)
@@ -34,7 +34,7 @@ var (
 	blockingPull    = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
-// shown returns the new values in a note's diff. A record that is known after apply follows the disk in the same note.
+// shown returns the new values in a note's diff. A record whose version is known after apply follows the disk in the same note.
 func (s sight) shown() []input {
 	inputs := s.matching(addedInput)
 	if previewedRecord.MatchString(string(s)) {
