@@ -26,7 +26,7 @@ func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
 	causes := map[string][]string{}
 	for _, member := range MembersOf(doc) {
 		if slices.ContainsFunc(doc.EntriesOf(member), lineage.Changing) {
-			for _, m := range lineage.Causes(s.Range, member) {
+			for _, m := range lineage.Join(lineage.Causes(s.Range, member), lineage.Previewing(s.Range, member)) {
 				causes[member] = append(causes[member], m.Commit)
 			}
 		}

@@ -65,18 +65,23 @@ func TestAnAuthorDoesNotApproveWhatTheirOutputChanges(t *testing.T) {
 	t.Parallel()
 	plan := planOf("app")
 	plan.Entries = []changeset.Entry{{Member: "app", Address: "a.b", Action: changeset.Update}}
-	for readers, counts := range map[string]bool{"": true, "app": false} {
+	for unseen, counts := range map[string]bool{"nothing": true, "a hole": false, "a preview": false} {
 		s := twoMerges(true)
 		s.Upstream = map[string][]string{"app": {"net"}}
 		s.Records[1].Approved = &digest.Digest{}
 		s.Records[1].ApprovedSources = map[string]string{"net": "s"}
 		s.Records[1].Sources = s.Records[1].ApprovedSources
-		s.Records[1].Readers = strings.Fields(readers)
+		switch unseen {
+		case "a hole":
+			s.Records[1].Readers = []string{"app"}
+		case "a preview":
+			s.Records[1].Previews = []string{"app"}
+		}
 		s.Span = s.WithMerges(s.Commits, s.Records)
 		s.Approved = func(record.Merge) bool { return true }
 		rule := s.RootsRule(plan)
 		if i := slices.IndexFunc(rule.Merges, func(m cover.Included) bool { return m.Commit == "c1" }); i < 0 || rule.Merges[i].ApprovedBy([]string{"bob"}, 1) != counts {
-			t.Errorf("readers %q: %+v", readers, rule.Merges)
+			t.Errorf("readers %q: %+v", unseen, rule.Merges)
 		}
 	}
 }

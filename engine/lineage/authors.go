@@ -82,6 +82,17 @@ func Feeds(plan cover.Side) (roots []string) {
 	return roots
 }
 
+// Previews returns the roots that were planned with stand-ins. See [record.Merge.Previews].
+func Previews(plan cover.Side) []string {
+	return slices.DeleteFunc(Feeds(plan), func(root string) bool { return plan.Evidence[root].Preview == nil })
+}
+
+// Previewing returns the unapplied merges whose plans previewed a root. Like [Causes], they may change it in a way that
+// their approvers did not see.
+func Previewing(r rootstate.Range, root string) []record.Merge {
+	return slices.DeleteFunc(unapplied(r, root), func(m record.Merge) bool { return !slices.Contains(m.Previews, root) })
+}
+
 // Pulls returns the pull requests that a change is from, oldest first. listed is false if none is found, or if a merge
 // of the root has a record without a list of changes, so that the answer may be incomplete.
 func Pulls(r rootstate.Range, part Part) (numbers []int, listed bool) {

@@ -87,6 +87,8 @@ type Merge struct {
 	Readers []string `json:"readers,omitempty"`
 	// Feeds are the roots that were planned with the new value of an output that the merge changes.
 	Feeds []string `json:"feeds,omitempty"`
+	// Previews are those of the Feeds that were planned with stand-ins, so that their real plans may differ.
+	Previews []string `json:"previews,omitempty"`
 	// Reverts has, by root, the merge whose edits to that root the commit undoes exactly, before they have run.
 	Reverts map[string]string `json:"reverts,omitempty"`
 	// Own has the changes that this merge adds to those of the unapplied merges before it. It is nil if they are not

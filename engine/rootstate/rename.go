@@ -69,6 +69,7 @@ func renamed(m record.Merge, name func(string) string) record.Merge {
 	m.SameCode = renameKeys(m.SameCode, name)
 	m.Readers = renameAll(m.Readers, name)
 	m.Feeds = renameAll(m.Feeds, name)
+	m.Previews = renameAll(m.Previews, name)
 	m.Reverts = renameKeys(m.Reverts, name)
 	m.Adopted = renameKeys(m.Adopted, name)
 	m.OwnedInputs = renameKeys(m.OwnedInputs, name)

@@ -101,7 +101,7 @@ func (w wait) reason() reason {
 		return newName
 	case w.stopped[w.root] > since && (len(inputsOf(w.root, w.failed)) > 0 || slices.ContainsFunc(approved, isCancelled)):
 		return stoppedApply
-	case w.carriesUnapproved(since), w.hasUnapprovedSettings(since):
+	case w.carriesUnapproved(since), w.hasUnapprovedSettings(since), w.isPreviewLeftToAuthor():
 		return otherMerge
 	case w.readsAnotherValue():
 		return unknownOutput
@@ -266,15 +266,28 @@ func (w wait) carriesUnapproved(since int) bool {
 	return false
 }
 
-// isLeftToAuthor reports whether a merge was approved only in the outdated plan of another pull request, and the plan
-// that is due by its own author. Neither approval can stand for the other.
+// isLeftToAuthor reports whether a merge was approved only under an old name or in the outdated plan of another pull
+// request, and the plan that is due by its own author. Neither approval can stand for the other.
 func (w wait) isLeftToAuthor(m landing) bool {
 	showsDue := func(c *consent) bool { return len(without(w.due, c.saw)) == 0 }
 	byAuthor := slices.ContainsFunc(w.consents, func(c *consent) bool { return c.by == m.author && c.request == nil && showsDue(c) })
 	stands := func(c *consent, m landing) bool {
-		return w.isValid(c, m) && (c.request == nil || c.request == m.request || showsDue(c))
+		current := c.request == nil || c.request == m.request || showsDue(c)
+		return current && w.isValid(c, m) && !w.hasNewName(c.planned)
 	}
 	return byAuthor && !w.has(m, stands)
+}
+
+// isPreviewLeftToAuthor reports whether a previewed reader needs another approval, and has got it from the author of the
+// output. The real plan may differ from the preview, so that person cannot give it.
+func (w wait) isPreviewLeftToAuthor() bool {
+	if w.root != readerRoot || !w.history.has(withPreview) {
+		return false
+	}
+	return slices.ContainsFunc(w.carried(), func(m landing) bool {
+		byAuthor := func(c *consent) bool { return c.by == m.author && c.given > m.at && len(inputsOf(w.root, c.saw)) > 0 }
+		return changesRecord(m) && slices.ContainsFunc(w.consents, byAuthor)
+	})
 }
 
 // hasUnapprovedSettings reports whether an unapproved merge has edited the settings of roots. It counts if it landed

@@ -145,12 +145,17 @@ func (q PullQuestion) rowOf(ctx context.Context, snap *ledger.Snapshot, m record
 // readersOf returns the roots in which the question's plan may have a change that a merge causes through an output.
 func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
 	nothing := planning.OriginOf(q.Plan.Shown).Nothing
-	return slices.DeleteFunc(slices.Clone(m.Readers), func(root string) bool {
+	return slices.DeleteFunc(lists.Union(slices.Clone(m.Readers), m.Previews), func(root string) bool {
 		planned, found := q.Plan.Document.Member(root)
-		if !found || planned.ReadsUnknown() || nothing[root] {
+		if !found || planned.ReadsUnknown() || nothing[root] || base.Cancelled(m, root) {
 			return true
 		}
-		return base.Cancelled(m, root) || !lineage.Includes(lineage.Causes(base.Range, root), m)
+		causes := lineage.Causes(base.Range, root)
+		// Once its upstream has applied, the plan has the real effect, which may differ from the preview.
+		if slices.ContainsFunc(m.Changed, func(upstream string) bool { return base.HasApplied(upstream, m.Commit) }) {
+			causes = lineage.Join(causes, lineage.Previewing(base.Range, root))
+		}
+		return !lineage.Includes(causes, m)
 	})
 }
 

@@ -159,7 +159,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
 		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
-		Readers: lineage.Readers(d.plan.Document), Feeds: lineage.Feeds(d.plan.side()),
+		Readers: lineage.Readers(d.plan.Document), Feeds: lineage.Feeds(d.plan.side()), Previews: lineage.Previews(d.plan.side()),
 	}
 	if d.plan.Document != nil {
 		m.Digest = d.plan.Document.Digest
@@ -213,6 +213,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.ApprovedSources = v.facts.Pull.Sources
 	m.ReliesOn = v.reliesOn
 	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // their inputs were unknown when approved
+	m.Previews = lists.Union(m.Previews, lists.Among(lineage.Previews(v.approved), m.Feeds))
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
 	m.Downloads = v.facts.Pull.Downloads
 	if len(v.approved.Evidence) > 0 {
