@@ -81,7 +81,7 @@ func TestAnAuthorDoesNotApproveWhatTheirOutputChanges(t *testing.T) {
 		s.Approved = func(record.Merge) bool { return true }
 		rule := s.RootsRule(plan)
 		if i := slices.IndexFunc(rule.Merges, func(m cover.Included) bool { return m.Commit == "c1" }); i < 0 || rule.Merges[i].ApprovedBy([]string{"bob"}, 1) != counts {
-			t.Errorf("readers %q: %+v", unseen, rule.Merges)
+			t.Errorf("with %s unseen: %+v", unseen, rule.Merges)
 		}
 	}
 }
