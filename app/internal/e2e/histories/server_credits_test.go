@@ -223,7 +223,7 @@ func (w creditJudge) judgeTimeline(p *serverPull, detail pullDetail) *fault {
 		case applied == 0:
 		case thawed > p.landed && thawed < applied && !detail.tells("unfr", admin):
 			missing = "the unfreeze"
-		case slices.Contains(j.failed, i) && !detail.tells("retried"):
+		case slices.Contains(j.failed, i) && j.failedAt[i.root()] >= p.landed && !detail.tells("retried"):
 			missing = "the retry"
 		case len(atGate) == 1 && !slices.ContainsFunc(j.consents, func(c *consent) bool { return c.request != nil }) && !detail.tells("after the merge", atGate[0].by):
 			missing = "the approval by " + atGate[0].by

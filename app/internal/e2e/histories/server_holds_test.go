@@ -47,6 +47,7 @@ func (j *serverJudge) observeFailures(failed []input) {
 	for _, root := range serverRoots {
 		if len(inputsOf(root, failed)) > len(inputsOf(root, j.failed)) {
 			j.stop(root)
+			j.failedAt[root] = j.now
 		}
 	}
 	j.failed = failed

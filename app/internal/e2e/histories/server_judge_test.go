@@ -100,6 +100,7 @@ type serverJudge struct {
 
 	appliedAt  map[input]int
 	thawed     map[string]int // when a root was last unfrozen
+	failedAt   map[string]int // when a root last failed
 	stopped    map[string]int // when a root failed or was cancelled, until it agrees with a commit again
 	rewritten  set            // roots that have had no approval of the branch's new history
 	gatePassed set            // environments with an approve command since the server was last up to date
@@ -113,6 +114,7 @@ type serverJudge struct {
 func newServerJudge(first revision) *serverJudge {
 	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}, stopped: map[string]int{}, appliedAt: map[input]int{}}
 	j.thawed = map[string]int{}
+	j.failedAt = map[string]int{}
 	j.inform()
 	j.onMerge.put(true, "test-app", secondTenant)
 	for root, e := range first.envs {
