@@ -34,7 +34,8 @@ func (w *serverWorld) judgeAsks(p *serverPull) *fault {
 			continue
 		}
 		roots := slices.DeleteFunc(slices.Clone(serverRoots), func(root string) bool {
-			own := slices.Contains(p.roots(), root) && !j.agrees(root)
+			unfinished := !j.agrees(root) || j.stopped[root] > 0 // a failure can leave an object that no input shows
+			own := slices.Contains(p.roots(), root) && unfinished
 			return w.envOf(root) != note.env() || !own && !p.declares && !j.isRewritten(root)
 		})
 		if f := w.explain(p, roots, j.upToGreen()); f != nil {
