@@ -265,7 +265,10 @@ func (w *serverWorld) judgePassingStatuses() *fault {
 		stillAsks := func(s forgetest.Status) bool {
 			return asksAgain(s) || hasNone && awaitedApprovals.MatchString(s.Description)
 		}
-		if p.State() == "open" && !approved && slices.ContainsFunc(since, asksAgain) && !slices.ContainsFunc(w.repo.Statuses(p.Head()), stillAsks) {
+		// An older request can rightly end, when the inherited change that it was for has applied.
+		isNew := !p.askedAtRest && slices.ContainsFunc(since, asksAgain)
+		p.askedAtRest = slices.ContainsFunc(w.repo.Statuses(p.Head()), asksAgain)
+		if p.State() == "open" && !approved && isNew && !slices.ContainsFunc(w.repo.Statuses(p.Head()), stillAsks) {
 			return &fault{takenBack, p.name + " asked for one, and nobody has given it"}
 		}
 	}

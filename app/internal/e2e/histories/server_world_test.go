@@ -44,6 +44,7 @@ type serverPull struct {
 	elsewhere bool // its base is otherBranch
 
 	statusesAtRest map[string]int // how many statuses its head had when the server was last idle
+	askedAtRest    bool           // its status asked for a new approval when the server was last idle
 	runsSeen       set            // each root with each run whose plan a note has shown
 	mustShow       []input        // the drift of its roots when someone asked for a plan
 }
